@@ -4,30 +4,60 @@ package io.tailrace.client.bench;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
 
-/** Runs a chosen part of the {@link Suite} on one or two brokers. Blocks until done. */
+/** Runs a chosen part of the {@link Suite} on one or more brokers. Blocks until done. */
 public final class Bench {
 
     private Bench() {}
 
     /**
-     * The parameters of a run.
+     * The parameters of a run. An empty value means the default of each workload.
      *
      * @param workloads names from {@link Suite#names}
-     * @param rounds the number of runs of each workload on each target
-     * @param warmUps the maximum number of warm-up rounds
+     * @param rounds the number of measured rounds of each workload
+     * @param warmUps the number of warm-up rounds of each paired workload, and the maximum before the others
      * @param othersShare a round is discarded if other processes use more than this fraction of the machine's CPU
      * @param scale multiplies record counts and durations
+     * @param ownBrokers true if the bench starts the brokers, so they are cold and nothing else should run
      */
-    public record Plan(List<String> workloads, int rounds, int warmUps, double othersShare, double scale) {
+    public record Plan(
+            List<String> workloads,
+            OptionalInt rounds,
+            OptionalInt warmUps,
+            OptionalDouble othersShare,
+            double scale,
+            boolean ownBrokers) {
 
         /** @throws IllegalArgumentException if there is no such workload, or nothing to run */
         public Plan {
             workloads = List.copyOf(workloads);
-            if (rounds < 1 || !(scale > 0)) {
+            if (rounds.orElse(1) < 1 || !(scale > 0)) {
                 throw new IllegalArgumentException("rounds and scale must be above 0");
             }
             Suite.of(workloads, scale);
+        }
+
+        /** Returns true if the clients of all workloads can use TLS. */
+        public boolean supportsTls() {
+            return Suite.of(workloads, scale).stream().allMatch(it -> it.isPaired() || it instanceof MemoryWorkload);
+        }
+
+        /** Returns true if a workload depends on retention, which brokers apply only every few minutes by default. */
+        public boolean needsRetention() {
+            return workloads.contains(Suite.FLOOD) || workloads.contains(Suite.RETENTION);
+        }
+
+        private int maxWarmUps() {
+            return warmUps.orElse(ownBrokers ? 5 : 1);
+        }
+
+        private BenchRounds.Rules rules(Workload workload) {
+            return new BenchRounds.Rules(
+                    rounds.orElse(workload.rounds()),
+                    workload.isPaired() ? Math.max(0, warmUps.orElse(workload.warmUpRounds())) : 0,
+                    othersShare.orElse(ownBrokers && !workload.isPaired() ? 0.05 : 1));
         }
     }
 
@@ -65,28 +95,27 @@ public final class Bench {
                 workloads.stream().filter(Workload::startsBroker).toList();
         List<Workload> serving =
                 workloads.stream().filter(it -> !it.startsBroker()).toList();
-        boolean warm = plan.warmUps() > 0 && serving.stream().anyMatch(Workload::wantsWarmBroker);
-        int steps = targets.size() * (plan.rounds() * workloads.size() + (warm ? 1 : 0));
-        Progress progress = new Progress(err, terminal, steps);
+        boolean warm = plan.maxWarmUps() > 0 && needsWarmUp(serving);
+        int allRounds = workloads.stream()
+                .map(plan::rules)
+                .mapToInt(rules -> rules.warmUps() + rules.rounds())
+                .sum();
+        Progress progress = new Progress(err, terminal, targets.size() * (allRounds + (warm ? 1 : 0)));
         Comparison comparison = new Comparison(targets);
-        BenchRounds rounds = new BenchRounds(
-                comparison,
-                new BenchRounds.Rules(plan.rounds(), plan.warmUps(), plan.othersShare()),
-                progress,
-                OtherWork::read);
+        BenchRounds rounds = new BenchRounds(comparison, progress, OtherWork::read);
         try {
             for (Workload workload : starting) {
-                rounds.run(targets, workload);
+                rounds.run(targets, workload, plan.rules(workload));
                 follower.found(new Result(comparison, rounds.summary()));
             }
             if (!serving.isEmpty()) {
                 List<Target> served = running.targets();
                 List<Workload> possible = possible(served, serving, err);
                 if (warm && !possible.isEmpty()) {
-                    rounds.warmUp(served, Suite.warmUp(possible));
+                    rounds.warmUp(served, Suite.warmUp(possible), plan.maxWarmUps());
                 }
                 for (Workload workload : possible) {
-                    rounds.run(served, workload);
+                    rounds.run(served, workload, plan.rules(workload));
                     follower.found(new Result(comparison, rounds.summary()));
                 }
             }
@@ -94,6 +123,11 @@ public final class Bench {
             progress.close();
         }
         return new Result(comparison, rounds.summary());
+    }
+
+    /** Returns true if a workload that wants a warm broker comes before any paired one, which would warm it. */
+    private static boolean needsWarmUp(List<Workload> workloads) {
+        return workloads.stream().takeWhile(it -> !it.isPaired()).anyMatch(Workload::wantsWarmBroker);
     }
 
     /** Replication is measured only with several nodes, start-up only if the bench can start every target. */

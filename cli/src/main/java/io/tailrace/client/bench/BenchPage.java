@@ -4,13 +4,15 @@ package io.tailrace.client.bench;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
-/** Renders the results as a Markdown page: the test conditions, then the main measures with readable titles. */
+/** Renders the results as a Markdown page: the test conditions, a table for each paired workload, and one for the others. */
 public final class BenchPage {
 
-    /** The row titles for the measures of {@link Suite#page}, in page order. */
+    /** The row titles of a paired workload by the rest of the measure's name, in page order. */
+    private static final Map<String, String> PAIRED_TITLES = new LinkedHashMap<>();
+
+    /** The row titles of other measures, in page order. */
     private static final Map<String, String> TITLES = new LinkedHashMap<>();
 
     /**
@@ -19,6 +21,27 @@ public final class BenchPage {
     private static final List<String> COVERED = new ArrayList<>();
 
     static {
+        PAIRED_TITLES.put("acknowledged", "acknowledged, MB/s");
+        PAIRED_TITLES.put("all.lowest", "… in the slowest round");
+        PAIRED_TITLES.put("synced", "… until all is on disk");
+        PAIRED_TITLES.put("all.min_in_sync", "fewest in-sync replicas");
+        PAIRED_TITLES.put("all.failed", "failed records");
+        PAIRED_TITLES.put("replayed", "replayed, MB/s");
+        PAIRED_TITLES.put("all.deleted", "records that retention has deleted, %");
+        PAIRED_TITLES.put("cpu_without_jit", "CPU for a record, without JIT, µs");
+        PAIRED_TITLES.put("all.cpu_without_jit", "… mean of all rounds");
+        PAIRED_TITLES.put("cpu_with_kernel", "… with the kernel's threads");
+        PAIRED_TITLES.put("cpu_per_record", "… with JIT, without the kernel's threads");
+        PAIRED_TITLES.put("ack.p50", "acknowledgement: p50, ms");
+        PAIRED_TITLES.put("all.ack.p99", "… p99 of all rounds");
+        PAIRED_TITLES.put("all.ack.p99_9", "… p99.9 of all rounds");
+        PAIRED_TITLES.put("delivery.p50", "delivery: p50, ms");
+        PAIRED_TITLES.put("all.delivery.p99", "… p99 of all rounds");
+        PAIRED_TITLES.put("context_switches", "context switches for a record");
+        PAIRED_TITLES.put("read_calls", "read calls for a record");
+        PAIRED_TITLES.put("write_calls", "write calls for a record");
+        PAIRED_TITLES.put("disk_operations", "disk operations for a record");
+
         addRate("produce.stock.1k.", "produce 1 KB, 12 partitions");
         addRate("produce.1k.", "produce 1 KB, neither syncs");
         addRate("produce.stock.100b.", "produce 100 B, 12 partitions");
@@ -49,48 +72,85 @@ public final class BenchPage {
         COVERED.add(prefix);
     }
 
-    /** @param facts the test conditions by heading, in display order */
-    public static String markdown(Comparison comparison, Map<String, String> facts) {
+    /**
+     * Returns the page.
+     *
+     * @param command the command line that produced the results
+     * @param facts the test conditions by heading, in display order
+     */
+    public static String markdown(Comparison comparison, String command, Map<String, String> facts) {
         List<String> names = comparison.targets().stream().map(Target::name).toList();
         List<String> lines = new ArrayList<>(List.of("# " + String.join(" beside ", names), "", "| | |", "|---|---|"));
-        facts.forEach((heading, fact) -> lines.add("| " + heading + " | " + cell(fact) + " |"));
+        facts.forEach((heading, fact) -> lines.add("| " + cell(heading) + " | " + cell(fact) + " |"));
         lines.add("");
         lines.add(
-                "Median, lowest and highest. Unless a row says otherwise, each broker is as it comes: Tailrace syncs a record"
-                        + " to disk before it acknowledges it, Apache Kafka does not.");
-        lines.add("");
-        boolean two = names.size() == 2;
-        lines.add("| | " + String.join(" | ", names) + (two ? " | ratio |" : " |"));
-        lines.add("|---|" + "---|".repeat(names.size() + (two ? 1 : 0)));
-        Map<String, Comparison.Row> rows = comparison.rows();
-        TITLES.forEach((name, rowTitle) -> {
-            if (rows.containsKey(name)) {
-                lines.add(line(rowTitle, rows.get(name)));
-            }
-        });
-        rows.forEach((name, row) -> {
-            if (COVERED.stream().noneMatch(name::startsWith)) {
-                lines.add(line("`" + name + "`, " + row.unit(), row));
-            }
+                "Medians of the rounds with their 95 % interval; with fewer than six rounds, the lowest and highest value.");
+        lines.add(
+                "A ratio is the median of the ratios of each round. Unless a row says otherwise, Tailrace syncs a record to disk");
+        lines.add("before it acknowledges it, and Apache Kafka does not.");
+        tables(comparison.rows()).forEach((heading, rows) -> {
+            lines.addAll(List.of("", "## " + heading, "", "    " + command, ""));
+            lines.addAll(head(names));
+            lines.addAll(rows);
         });
         return String.join("\n", lines) + "\n";
     }
 
-    private static String line(String rowTitle, Comparison.Row row) {
-        StringBuilder line = new StringBuilder("| ").append(rowTitle).append(" |");
+    /** Returns the rows of each table by its heading. */
+    private static Map<String, List<String>> tables(Map<String, Comparison.Row> rows) {
+        Map<String, List<String>> tables = new LinkedHashMap<>();
+        Map<String, Comparison.Row> others = new LinkedHashMap<>(rows);
+        for (Workload workload : Suite.of(List.copyOf(Suite.names()), 1)) {
+            if (workload.isPaired()) {
+                String prefix = workload.name() + ".";
+                tables.put(workload.name(), titled(PAIRED_TITLES, prefix, rows));
+                others.keySet().removeIf(name -> name.startsWith(prefix));
+            }
+        }
+        List<String> rest = titled(TITLES, "", others);
+        others.forEach((name, row) -> {
+            if (COVERED.stream().noneMatch(name::startsWith)) {
+                rest.add(line("`" + name + "`, " + row.unit(), row));
+            }
+        });
+        tables.put("Other measures", rest);
+        tables.values().removeIf(List::isEmpty);
+        return tables;
+    }
+
+    private static List<String> titled(Map<String, String> titles, String prefix, Map<String, Comparison.Row> rows) {
+        List<String> lines = new ArrayList<>();
+        titles.forEach((name, title) -> {
+            Comparison.Row row = rows.get(prefix + name);
+            if (row != null) {
+                lines.add(line(title, row));
+            }
+        });
+        return lines;
+    }
+
+    private static List<String> head(List<String> names) {
+        List<String> cells = new ArrayList<>(names);
+        names.stream().skip(1).forEach(name -> cells.add(names.size() == 2 ? "ratio" : "ratio to " + name));
+        cells.replaceAll(BenchPage::cell);
+        return List.of("| | " + String.join(" | ", cells) + " |", "|---|" + "---|".repeat(cells.size()));
+    }
+
+    private static String line(String title, Comparison.Row row) {
+        List<String> cells = new ArrayList<>(List.of(title));
         int targets = row.samples().size();
         for (int i = 0; i < targets; i++) {
-            line.append(' ').append(Report.number(row.median(i)));
-            if (row.samples().get(i).size() > 1) {
-                line.append(" (").append(Report.number(row.lowest(i)));
-                line.append(" to ").append(Report.number(row.highest(i))).append(')');
-            }
-            line.append(" |");
+            Estimate value = row.estimate(i);
+            String range = " (" + Report.number(value.low()) + " to " + Report.number(value.high()) + ")";
+            cells.add(
+                    row.unit().equals("count") && value.count() == 1
+                            ? Long.toString(Math.round(value.median()))
+                            : Report.number(value.median()) + (value.count() > 1 ? range : ""));
         }
-        if (targets == 2) {
-            line.append(Double.isNaN(row.ratio()) ? " – |" : String.format(Locale.ROOT, " %.2f |", row.ratio()));
+        for (int i = 1; i < targets; i++) {
+            cells.add(Report.ratio(row.pairedRatio(i)));
         }
-        return line.toString();
+        return "| " + String.join(" | ", cells) + " |";
     }
 
     private static String cell(String text) {

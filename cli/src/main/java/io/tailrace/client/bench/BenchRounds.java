@@ -5,12 +5,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /**
- * Runs workloads on one or two targets, and keeps the undisturbed rounds.
+ * Runs workloads in rounds, in each of which every target takes one turn.
  *
- * <p>Two targets run in the order A B B A A B, so that a slowing machine or a noisy neighbour affects both equally. A
- * round is repeated if other processes used too much CPU during it.
+ * <p>The speed of a machine drifts, but hardly within a round, so the drift cancels in the ratios of a round. The order
+ * changes with each round, so that no target always follows the same other one.
  */
 final class BenchRounds {
 
@@ -18,49 +19,47 @@ final class BenchRounds {
     private static final double WARM_TOLERANCE = 0.1;
 
     /**
-     * The settings for rounds.
+     * The rounds of one workload.
      *
-     * @param rounds the number of rounds of each workload on each target
-     * @param warmUps the maximum number of warm-up rounds
-     * @param othersShare the fraction of the machine's CPU that other processes may use during a round
+     * @param rounds the number of measured rounds
+     * @param warmUps the number of rounds before them
+     * @param othersShare a round is repeated if other processes use more than this fraction of the machine's CPU
      */
     record Rules(int rounds, int warmUps, double othersShare) {}
 
     private final Comparison comparison;
-    private final Rules rules;
     private final Progress progress;
-    private final Function<Target, Optional<OtherWork>> machine;
-    private int warmUps;
-    private boolean settled;
-    private int disturbed;
-    private final List<String> withoutResult = new ArrayList<>();
+    private final Function<List<Target>, Optional<OtherWork>> machine;
+    private final List<String> summaries = new ArrayList<>();
 
     /** @param machine reports the machine's work so far: {@link OtherWork#read} */
-    BenchRounds(Comparison comparison, Rules rules, Progress progress, Function<Target, Optional<OtherWork>> machine) {
+    BenchRounds(Comparison comparison, Progress progress, Function<List<Target>, Optional<OtherWork>> machine) {
         this.comparison = comparison;
-        this.rules = rules;
         this.progress = progress;
         this.machine = machine;
     }
 
     /** Runs warm-up rounds until the cost is stable on every target, or the maximum is reached. */
-    void warmUp(List<Target> targets, Workload workload) throws Exception {
+    void warmUp(List<Target> targets, Workload.OneShot workload, int maxRounds) throws Exception {
         double[] costs = new double[targets.size()];
-        while (!settled && warmUps < rules.warmUps()) {
-            settled = warmUps > 0;
-            for (int turn : turn(targets.size(), warmUps)) {
+        boolean settled = false;
+        int round = 0;
+        for (; !settled && round < maxRounds; round++) {
+            settled = round > 0;
+            for (int turn : order(targets.size(), round)) {
                 Target target = targets.get(turn);
-                begin(warmUps == 0, "warming " + target.name());
+                begin(round == 0, "warming " + target.name());
                 double cost = cost(target, workload);
                 settled &= Math.abs(cost - costs[turn]) <= WARM_TOLERANCE * costs[turn];
                 costs[turn] = cost;
             }
-            warmUps++;
         }
+        summaries.add(round + " to warm up"
+                + (round > 1 && !settled ? ", after which the cost of a round still changed" : ""));
     }
 
     /** Runs the workload and returns the target's CPU seconds, or the wall time if its process is unknown. */
-    private double cost(Target target, Workload workload) throws Exception {
+    private double cost(Target target, Workload.OneShot workload) throws Exception {
         Optional<ProcessStats> before = target.stats();
         long startNs = System.nanoTime();
         workload.run(target, progress);
@@ -71,34 +70,47 @@ final class BenchRounds {
     }
 
     /**
-     * Runs a workload until each target has enough undisturbed rounds, or twice the planned number in total.
+     * Runs a workload until it has enough undisturbed rounds, or twice the planned number in total.
      *
      * @throws Exception if the workload fails, because an incomplete comparison would mislead
      */
-    void run(List<Target> targets, Workload workload) throws Exception {
-        int[] counted = new int[targets.size()];
-        int[] run = new int[targets.size()];
-        for (int turn : turns(targets.size(), 2 * rules.rounds())) {
-            if (counted[turn] == rules.rounds()) {
-                continue;
+    void run(List<Target> targets, Workload workload, Rules rules) throws Exception {
+        List<Workload.Session> sessions = new ArrayList<>();
+        try (Cleanup cleanup = new Cleanup()) {
+            for (Target target : targets) {
+                Workload.Session session = workload.open(target);
+                cleanup.add(session::close);
+                sessions.add(session);
             }
-            Target target = targets.get(turn);
-            begin(run[turn] < rules.rounds(), workload.name() + " on " + target.name());
-            run[turn]++;
-            Optional<OtherWork> before = machine.apply(target);
-            List<Measure> found = workload.run(target, progress);
-            double others =
-                    before.isEmpty() ? 0 : machine.apply(target).orElseThrow().shareSince(before.get());
-            if (others <= rules.othersShare()) {
-                comparison.add(turn, found);
-                counted[turn]++;
-            } else {
-                disturbed++;
+            int counted = 0;
+            int round = -rules.warmUps();
+            for (; counted < rules.rounds() && round < 2 * rules.rounds(); round++) {
+                Optional<OtherWork> before = rules.othersShare() < 1 ? machine.apply(targets) : Optional.empty();
+                for (int turn : order(targets.size(), round)) {
+                    begin(
+                            round < rules.rounds(),
+                            workload.name() + " on " + targets.get(turn).name());
+                    sessions.get(turn).turn(progress);
+                }
+                double others = before.isEmpty()
+                        ? 0
+                        : machine.apply(targets).orElseThrow().shareSince(before.get());
+                boolean counts = round >= 0 && others <= rules.othersShare();
+                endRound(sessions, counts);
+                counted += counts ? 1 : 0;
             }
+            for (int i = 0; i < sessions.size() && counted > 0; i++) {
+                comparison.add(i, sessions.get(i).totals());
+            }
+            summaries.add(summary(workload, rules, counted, round - counted));
         }
-        for (int i = 0; i < counted.length; i++) {
-            if (counted[i] == 0) {
-                withoutResult.add(workload.name() + " on " + targets.get(i).name());
+    }
+
+    private void endRound(List<Workload.Session> sessions, boolean counts) throws Exception {
+        for (int i = 0; i < sessions.size(); i++) {
+            List<Measure> measures = sessions.get(i).endRound(counts);
+            if (counts) {
+                comparison.add(i, measures);
             }
         }
     }
@@ -111,38 +123,28 @@ final class BenchRounds {
         }
     }
 
+    private static String summary(Workload workload, Rules rules, int counted, int disturbed) {
+        String text = (counted == 0 ? "No undisturbed round" : counted) + " of " + workload.name();
+        if (rules.warmUps() > 0) {
+            text += " after " + rules.warmUps() + " to warm up";
+        }
+        if (disturbed > 0) {
+            text += " (" + disturbed + " left out, as others used more than " + Report.number(100 * rules.othersShare())
+                    + " % of the machine's CPU)";
+        }
+        return text;
+    }
+
     /** Returns a short summary of the counted and discarded rounds. */
     String summary() {
-        StringBuilder text = new StringBuilder()
-                .append(rules.rounds())
-                .append(" of each workload on each broker, in turn; ")
-                .append(warmUps)
-                .append(" to warm up")
-                .append(warmUps > 1 && !settled ? ", after which the cost of a round still changed; " : "; ")
-                .append(disturbed)
-                .append(" left out, as others used more than ")
-                .append(Report.number(100 * rules.othersShare()))
-                .append(" % of the machine's CPU meanwhile");
-        if (!withoutResult.isEmpty()) {
-            text.append(". No undisturbed round of ").append(String.join(", ", withoutResult));
-        }
-        return text.toString();
+        return String.join("; ", summaries);
     }
 
-    /** Returns the order of the targets, for {@code rounds} runs of each of {@code targetCount} targets. */
-    static int[] turns(int targetCount, int rounds) {
-        int[] turns = new int[targetCount * rounds];
-        for (int round = 0; round < rounds; round++) {
-            System.arraycopy(turn(targetCount, round), 0, turns, round * targetCount, targetCount);
-        }
-        return turns;
-    }
-
-    private static int[] turn(int targetCount, int round) {
-        int[] turn = new int[targetCount];
-        for (int i = 0; i < targetCount; i++) {
-            turn[i] = round % 2 == 0 ? i : targetCount - 1 - i;
-        }
-        return turn;
+    /** Returns the order of the targets in a round. It rotates, and changes its direction after each full rotation. */
+    static int[] order(int targetCount, int round) {
+        int direction = Math.floorDiv(round, targetCount) % 2 == 0 ? 1 : -1;
+        return IntStream.range(0, targetCount)
+                .map(turn -> Math.floorMod(round + direction * turn, targetCount))
+                .toArray();
     }
 }

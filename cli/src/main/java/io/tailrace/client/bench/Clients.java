@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.bench;
 
+import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -27,29 +29,60 @@ public final class Clients {
 
     private Clients() {}
 
-    static KafkaProducer<byte[], byte[]> producer(Target target, Map<String, Object> settings) {
-        Map<String, Object> all = new HashMap<>(settings);
+    private static Map<String, Object> settings(Target target, Map<String, Object> own) {
+        Map<String, Object> all = new HashMap<>(own);
+        all.putAll(target.clientSettings());
         all.put(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, target.bootstrap());
+        return all;
+    }
+
+    static KafkaProducer<byte[], byte[]> producer(Target target, Map<String, Object> settings) {
+        Map<String, Object> all = settings(target, settings);
         all.putIfAbsent(ProducerConfig.BUFFER_MEMORY_CONFIG, 64L << 20);
         return new KafkaProducer<>(all, new ByteArraySerializer(), new ByteArraySerializer());
     }
 
     static KafkaConsumer<byte[], byte[]> consumer(Target target) {
         Map<String, Object> settings = Map.of(
-                ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG,
-                target.bootstrap(),
                 ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG,
                 false,
                 ConsumerConfig.AUTO_OFFSET_RESET_CONFIG,
                 "earliest",
                 ConsumerConfig.MAX_POLL_RECORDS_CONFIG,
                 5000);
-        return new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        return new KafkaConsumer<>(
+                settings(target, settings), new ByteArrayDeserializer(), new ByteArrayDeserializer());
+    }
+
+    /** Returns a consumer that reads all partitions of a topic from their beginning. */
+    static KafkaConsumer<byte[], byte[]> consumer(Target target, String topic, int partitionCount) {
+        KafkaConsumer<byte[], byte[]> consumer = consumer(target);
+        consumer.assign(IntStream.range(0, partitionCount)
+                .mapToObj(i -> new TopicPartition(topic, i))
+                .toList());
+        return consumer;
     }
 
     static Admin admin(Target target) {
-        return Admin.create(
-                Map.of("bootstrap.servers", target.bootstrap(), "default.api.timeout.ms", ADMIN_TIMEOUT_S * 1000));
+        return Admin.create(settings(target, Map.of("default.api.timeout.ms", ADMIN_TIMEOUT_S * 1000)));
+    }
+
+    /** Waits until all nodes of the target have joined its cluster. */
+    public static void awaitCluster(Target target) throws Exception {
+        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(ADMIN_TIMEOUT_S);
+        while (true) {
+            // A new client each time: a node that has not joined yet names only itself.
+            try (Admin admin = admin(target)) {
+                if (admin.describeCluster().nodes().get().size() >= target.nodes()) {
+                    return;
+                }
+            }
+            if (System.nanoTime() > deadlineNs) {
+                throw new IOException(
+                        "the nodes of " + target.name() + " formed no cluster within " + ADMIN_TIMEOUT_S + " s");
+            }
+            Thread.sleep(500);
+        }
     }
 
     /** Creates a topic with a unique name, and waits until every partition returns its end offset. */
@@ -65,7 +98,7 @@ public final class Clients {
             admin.createTopics(List.of(new NewTopic(topic, partitionCount, (short) replicas).configs(configs)))
                     .all()
                     .get(ADMIN_TIMEOUT_S, TimeUnit.SECONDS);
-            ends(admin, topic, partitionCount);
+            offsets(admin, topic, partitionCount, OffsetSpec.latest());
         }
         return topic;
     }
@@ -84,7 +117,7 @@ public final class Clients {
      */
     static void awaitEnds(Target target, String topic, int partitionCount, long expected) throws Exception {
         try (Admin admin = admin(target)) {
-            ends(admin, topic, partitionCount).forEach((partition, end) -> {
+            offsets(admin, topic, partitionCount, OffsetSpec.latest()).forEach((partition, end) -> {
                 if (end.offset() != expected) {
                     throw new IllegalStateException(
                             target.name() + ": " + partition + " ends at " + end.offset() + ", not at " + expected);
@@ -93,19 +126,26 @@ public final class Clients {
         }
     }
 
-    /**
-     * Returns the end offsets. It retries, because a broker may confirm a topic's creation before it knows the topic.
-     */
-    private static Map<TopicPartition, ListOffsetsResultInfo> ends(Admin admin, String topic, int partitionCount)
-            throws Exception {
-        Map<TopicPartition, OffsetSpec> ends = new HashMap<>();
+    /** Returns the sum of the first or of the end offsets of all partitions. */
+    static long sumOfOffsets(Target target, String topic, int partitionCount, OffsetSpec which) throws Exception {
+        try (Admin admin = admin(target)) {
+            return offsets(admin, topic, partitionCount, which).values().stream()
+                    .mapToLong(ListOffsetsResultInfo::offset)
+                    .sum();
+        }
+    }
+
+    /** Lists offsets. It retries, because a broker may confirm a topic's creation before it knows the topic. */
+    private static Map<TopicPartition, ListOffsetsResultInfo> offsets(
+            Admin admin, String topic, int partitionCount, OffsetSpec which) throws Exception {
+        Map<TopicPartition, OffsetSpec> wanted = new HashMap<>();
         for (int i = 0; i < partitionCount; i++) {
-            ends.put(new TopicPartition(topic, i), OffsetSpec.latest());
+            wanted.put(new TopicPartition(topic, i), which);
         }
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(ADMIN_TIMEOUT_S);
         while (true) {
             try {
-                return admin.listOffsets(ends).all().get(ADMIN_TIMEOUT_S, TimeUnit.SECONDS);
+                return admin.listOffsets(wanted).all().get(ADMIN_TIMEOUT_S, TimeUnit.SECONDS);
             } catch (ExecutionException e) {
                 if (!(e.getCause() instanceof RetriableException) || System.nanoTime() > deadlineNs) {
                     throw e;

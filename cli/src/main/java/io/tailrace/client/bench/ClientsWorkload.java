@@ -15,7 +15,7 @@ import org.HdrHistogram.Histogram;
  * of idle group members. Both run in this process, in alternating order. CPU time includes garbage collection but not
  * JIT compilation.
  */
-final class ClientsWorkload implements Workload {
+final class ClientsWorkload implements Workload.OneShot {
 
     private static final int PARTITIONS = 3;
     private static final int RECORD_BYTES = 100;

@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The samples of one or two targets. The reported value of a measure is the median of its samples. */
+/** The samples of all targets. Samples with the same index are from the same round. */
 public final class Comparison {
 
     private final List<Target> targets;
@@ -20,14 +20,17 @@ public final class Comparison {
     /** One measure: the unit, and the samples of each target in the order of the targets. */
     record Row(String unit, List<List<Double>> samples) {
 
+        Estimate estimate(int target) {
+            return Estimate.of(samples.get(target));
+        }
+
         double median(int target) {
-            double[] sorted =
-                    samples.get(target).stream().mapToDouble(d -> d).sorted().toArray();
-            if (sorted.length == 0) {
-                return Double.NaN;
-            }
-            int middle = sorted.length / 2;
-            return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
+            return estimate(target).median();
+        }
+
+        /** Estimates the first target's value divided by another's, from the ratio in each round. */
+        Estimate pairedRatio(int target) {
+            return Estimate.ofRatios(samples.getFirst(), samples.get(target));
         }
 
         double lowest(int target) {

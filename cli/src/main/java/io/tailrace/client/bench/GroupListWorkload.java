@@ -29,7 +29,7 @@ import org.apache.kafka.common.requests.OffsetCommitResponse;
  * sends the commit, and starts the next group after the response. For {@code commit_alone} one connection does the
  * same. Its commits share no sync, which is the worst case for a broker that syncs before it responds.
  */
-record GroupListWorkload(int groups) implements Workload {
+record GroupListWorkload(int groups) implements Workload.OneShot {
 
     private static final int CONNECTIONS = 50;
     private static final int SINGLE_CONNECTION_GROUPS = 500;

@@ -21,7 +21,7 @@ import org.apache.kafka.common.requests.ConsumerGroupHeartbeatResponse;
  * broker's time, CPU and, for a JVM of the same user, heap. It needs a single broker, which it assumes to coordinate
  * every group.
  */
-record GroupMembersWorkload(int members) implements Workload {
+record GroupMembersWorkload(int members) implements Workload.OneShot {
 
     private static final int MEMBERS_PER_GROUP = 10;
     private static final int MAX_IN_FLIGHT = 100;

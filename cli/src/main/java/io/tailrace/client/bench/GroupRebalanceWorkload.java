@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param protocol classic or consumer
  */
-record GroupRebalanceWorkload(String protocol, int members) implements Workload {
+record GroupRebalanceWorkload(String protocol, int members) implements Workload.OneShot {
 
     private static final long SETTLE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(120);
     private static final String CLASSIC = "classic";

@@ -4,7 +4,7 @@ package io.tailrace.client.bench;
 import java.util.List;
 
 /** Reports a broker's resident memory after the earlier workloads. Reports nothing if its process is unknown. */
-record MemoryWorkload() implements Workload {
+record MemoryWorkload() implements Workload.OneShot {
 
     @Override
     public String name() {

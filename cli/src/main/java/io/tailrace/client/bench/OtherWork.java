@@ -24,12 +24,14 @@ record OtherWork(int cores, double machineS, double oursS, long atNs) {
     /** Shorter intervals are ignored, because the counters have a resolution of 10 ms. */
     private static final double MIN_INTERVAL_S = 1;
 
-    /** Returns a snapshot, or empty if {@code /proc/stat} is unavailable or the broker's process is unknown. */
-    static Optional<OtherWork> read(Target target) {
+    /** Returns a snapshot, or empty if {@code /proc/stat} is unavailable or no broker's process is known. */
+    static Optional<OtherWork> read(List<Target> targets) {
         if (!Files.isReadable(STAT)) {
             return Optional.empty();
         }
-        return target.stats().map(broker -> {
+        Optional<ProcessStats> brokers =
+                targets.stream().flatMap(it -> it.stats().stream()).reduce(ProcessStats::plus);
+        return brokers.map(broker -> {
             List<String> lines = lines();
             int cores = (int)
                     lines.stream().filter(line -> line.matches("cpu[0-9].*")).count();

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Creates one topic of many partitions and waits until each of them returns its end offset. */
-record PartitionsWorkload(String name, int partitionCount, int replicas) implements Workload {
+record PartitionsWorkload(String name, int partitionCount, int replicas) implements Workload.OneShot {
 
     @Override
     public int nodes() {

@@ -7,12 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +35,7 @@ record ProduceWorkload(
         int replicas,
         Map<String, String> topic,
         boolean consume)
-        implements Workload {
+        implements Workload.OneShot {
 
     ProduceWorkload(
             String name,
@@ -125,12 +123,7 @@ record ProduceWorkload(
     }
 
     private void consume(Target target, String topicName, Progress progress) {
-        try (KafkaConsumer<byte[], byte[]> client = Clients.consumer(target)) {
-            List<TopicPartition> partitions = IntStream.range(0, partitionCount)
-                    .mapToObj(i -> new TopicPartition(topicName, i))
-                    .toList();
-            client.assign(partitions);
-            client.seekToBeginning(partitions);
+        try (KafkaConsumer<byte[], byte[]> client = Clients.consumer(target, topicName, partitionCount)) {
             long seen = 0;
             long lastMs = System.currentTimeMillis();
             while (seen < recordCount) {

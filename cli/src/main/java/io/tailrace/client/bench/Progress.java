@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.bench;
 
+import java.io.OutputStream;
 import java.io.PrintStream;
 
 /** A one-line progress bar. It prints nothing without a terminal. */
@@ -20,6 +21,10 @@ final class Progress {
         this.out = out;
         this.terminal = terminal;
         this.stepCount = stepCount;
+    }
+
+    static Progress silent() {
+        return new Progress(new PrintStream(OutputStream.nullOutputStream()), false, 1);
     }
 
     /** Starts the next step. */

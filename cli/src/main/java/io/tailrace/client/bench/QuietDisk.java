@@ -21,18 +21,25 @@ final class QuietDisk {
 
     private QuietDisk() {}
 
-    /** Writes back dirty pages and waits for up to a minute. Does nothing on systems without {@code /proc}. */
+    /** Waits for up to a minute until few pages are dirty. Does nothing on systems without {@code /proc}. */
     static void await() throws IOException, InterruptedException {
         if (!Files.isReadable(MEMINFO)) {
             return;
         }
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_S);
-        Process sync = new ProcessBuilder("sync").inheritIO().start();
-        if (!sync.waitFor(TIMEOUT_S, TimeUnit.SECONDS)) {
-            sync.destroyForcibly();
-        }
+        sync();
         while (unwrittenKib() > QUIET_KIB && System.nanoTime() < deadlineNs) {
             TimeUnit.MILLISECONDS.sleep(POLL_MS);
+        }
+    }
+
+    /** Writes back dirty pages, and waits for up to a minute. Does nothing on systems without {@code /proc}. */
+    static void sync() throws IOException, InterruptedException {
+        if (Files.isReadable(MEMINFO)) {
+            Process sync = new ProcessBuilder("sync").inheritIO().start();
+            if (!sync.waitFor(TIMEOUT_S, TimeUnit.SECONDS)) {
+                sync.destroyForcibly();
+            }
         }
     }
 

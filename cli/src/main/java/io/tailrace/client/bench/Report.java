@@ -31,6 +31,9 @@ public final class Report {
             }
             if (targets.size() == 2) {
                 line.append(String.format(Locale.ROOT, "  %6.2f", row.ratio()));
+                if (row.pairedRatio(1).hasInterval()) {
+                    line.append("  paired ").append(ratio(row.pairedRatio(1)));
+                }
             }
             out.println(line);
         });
@@ -41,11 +44,12 @@ public final class Report {
         comparison.rows().forEach((name, row) -> {
             JsonObject measure = new JsonObject().put("name", name).put("unit", row.unit());
             for (int i = 0; i < comparison.targets().size(); i++) {
-                measure.put(
-                        comparison.targets().get(i).name(),
-                        new JsonObject()
-                                .put("median", row.median(i))
-                                .put("samples", new JsonArray(row.samples().get(i))));
+                JsonObject side = json(row.estimate(i))
+                        .put("samples", new JsonArray(row.samples().get(i)));
+                if (i > 0 && Double.isFinite(row.pairedRatio(i).median())) {
+                    side.put("paired_ratio", json(row.pairedRatio(i)));
+                }
+                measure.put(comparison.targets().get(i).name(), side);
             }
             if (comparison.targets().size() == 2) {
                 measure.put("ratio", row.ratio());
@@ -55,6 +59,20 @@ public final class Report {
         return new JsonObject().put("measures", measures);
     }
 
+    private static JsonObject json(Estimate estimate) {
+        JsonObject json = new JsonObject().put("median", estimate.median());
+        return estimate.hasInterval() ? json.put("low", estimate.low()).put("high", estimate.high()) : json;
+    }
+
+    /** Formats a ratio, with its interval if it has one. */
+    static String ratio(Estimate ratio) {
+        if (!Double.isFinite(ratio.median())) {
+            return "–";
+        }
+        String format = ratio.hasInterval() ? "%.2f (%.2f to %.2f)" : "%.2f";
+        return String.format(Locale.ROOT, format, ratio.median(), ratio.low(), ratio.high());
+    }
+
     /** Formats about three significant digits without an exponent, or a dash for a missing value. */
     public static String number(double value) {
         if (Double.isNaN(value)) {
@@ -62,6 +80,9 @@ public final class Report {
         }
         double size = Math.abs(value);
         String format = size >= 100 ? "%,.0f" : size >= 10 ? "%.1f" : size >= 1 ? "%.2f" : "%.3f";
+        if (size > 0 && size < 0.01) {
+            format = "%.5f";
+        }
         return String.format(Locale.ROOT, format, value);
     }
 }

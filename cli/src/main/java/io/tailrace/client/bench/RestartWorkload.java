@@ -14,7 +14,7 @@ import java.util.Map;
  * @param recordsEach how many records of 100 bytes each partition gets
  * @param killed whether the broker is stopped by {@code kill -9}
  */
-record RestartWorkload(String name, int partitionCount, int recordsEach, boolean killed) implements Workload {
+record RestartWorkload(String name, int partitionCount, int recordsEach, boolean killed) implements Workload.OneShot {
 
     private static final int RECORD_BYTES = 100;
     private static final Map<String, Object> PRODUCER = Map.of("linger.ms", 5, "acks", "all");

@@ -27,7 +27,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
  * @param members the number of concurrent members
  * @param records the number of measured records; a quarter as many are read as warm-up
  */
-record SharesWorkload(int members, int records) implements Workload {
+record SharesWorkload(int members, int records) implements Workload.OneShot {
 
     private static final int RECORD_BYTES = 100;
     private static final int WARM_UP = 4;

@@ -7,7 +7,7 @@ import java.util.List;
  * Measures wall time, CPU and memory from the start command to the first ApiVersions response. Only for targets that
  * name a {@link Target#startCommand}; the broker is stopped again.
  */
-record StartWorkload(String name) implements Workload {
+record StartWorkload(String name) implements Workload.OneShot {
 
     @Override
     public boolean startsBroker() {

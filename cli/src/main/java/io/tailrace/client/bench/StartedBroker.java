@@ -97,10 +97,8 @@ public final class StartedBroker implements AutoCloseable {
 
     /** Kills all brokers that are still running, as after an interrupt, and waits for them to exit. */
     public static void killAll() {
-        for (StartedBroker broker : RUNNING) {
-            ProcessHandle.of(broker.pid).ifPresent(ProcessHandle::destroyForcibly);
-            broker.close();
-        }
+        RUNNING.forEach(broker -> ProcessHandle.of(broker.pid).ifPresent(ProcessHandle::destroyForcibly));
+        RUNNING.forEach(StartedBroker::close);
     }
 
     /** Sends SIGKILL and waits for the process to exit. */

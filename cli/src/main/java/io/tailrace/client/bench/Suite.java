@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.bench;
 
+import io.tailrace.client.bench.SteadyWorkload.Load;
+import io.tailrace.client.bench.SteadyWorkload.Pace;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -12,8 +14,7 @@ import java.util.function.Supplier;
  * Defines the workloads.
  *
  * <p>{@code flush.messages} is set where durability must be the same on both sides, and left alone where each broker's
- * own default is the point: in {@code stock}, {@code latency}, {@code scatter}, {@code transactions}, {@code shares}
- * and {@code replicated} Tailrace syncs every batch and Apache Kafka none.
+ * own default is the point: there, Tailrace syncs every batch and Apache Kafka none.
  */
 public final class Suite {
 
@@ -35,9 +36,14 @@ public final class Suite {
 
     private static final int RUN_100 = 560;
 
-    /** The workloads that {@link BenchPage} shows. */
-    private static final List<String> PAGE =
-            List.of("stock", "1k", "100b", "latency", "unsynced.latency", "scatter", "memory");
+    static final String FLOOD = "flood";
+    static final String RETENTION = "retention";
+
+    private static final Load BULK = new Load(1, 1, 12, 1000, false, 5);
+    private static final Load SMALL = new Load(1, 1, 12, 100, false, 5);
+    private static final Load SERVICES = new Load(40, 1, 100, 500, true, 5);
+    private static final Load FANOUT = new Load(1, 10, 12, 1000, true, 5);
+    private static final Load QUIET = new Load(6, 1, 3, 500, true, 0);
 
     private Suite() {}
 
@@ -46,9 +52,17 @@ public final class Suite {
         return all(1).keySet();
     }
 
-    /** Returns the names of the workloads that {@link BenchPage} shows. */
-    public static List<String> page() {
-        return PAGE;
+    /** Returns the default workloads for brokers that the bench starts. */
+    public static List<String> forOwnBrokers() {
+        return List.of("bulk", "services", "quiet", FLOOD, "memory");
+    }
+
+    /** Returns the default workloads for running brokers. The paired ones take long, and run only by name. */
+    public static List<String> forRunningBrokers() {
+        return all(1).entrySet().stream()
+                .filter(entry -> !entry.getValue().get().isPaired())
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     /** @param names workload names or prefixes; {@code groups} selects every {@code groups.*} */
@@ -76,7 +90,7 @@ public final class Suite {
      *
      * @param workloads the workloads that follow. If one of them replicates, the warm-up does too, with 100,000 batches
      */
-    static Workload warmUp(List<Workload> workloads) {
+    static Workload.OneShot warmUp(List<Workload> workloads) {
         if (workloads.stream().anyMatch(workload -> workload.nodes() > 1)) {
             return new ProduceWorkload("warm", 12, 100, 800_000, 8, SMALL_REPLICATED, REPLICAS, Map.of(), false);
         }
@@ -107,10 +121,8 @@ public final class Suite {
                 "stock.100b",
                 () -> new ProduceWorkload(
                         "stock.100b", 12, 100, records(8_000_000, scale), RUN_100, TUNED, Map.of(), false));
-        all.put("latency", () -> new LatencyWorkload("r1000", 1000, 3, seconds(15, scale), 1024, 1, Map.of()));
-        all.put(
-                "unsynced.latency",
-                () -> new LatencyWorkload("unsynced", 1000, 3, seconds(15, scale), 1024, 1, NEVER_SYNC));
+        all.put("latency", () -> latency("r1000", 3, scale, 1, Map.of()));
+        all.put("unsynced.latency", () -> latency("unsynced", 3, scale, 1, NEVER_SYNC));
         all.put(
                 "scatter",
                 () -> new ProduceWorkload("scatter", 2000, 100, records(400_000, scale), 1, TUNED, Map.of(), false));
@@ -134,12 +146,34 @@ public final class Suite {
                         REPLICAS,
                         Map.of(),
                         false));
-        all.put(
-                "replicated.latency",
-                () -> new LatencyWorkload("replicated", 1000, 5, seconds(15, scale), 1024, REPLICAS, Map.of()));
+        all.put("replicated.latency", () -> latency("replicated", 5, scale, REPLICAS, Map.of()));
         all.put("replicated.partitions", () -> new PartitionsWorkload("replicated", records(1_000, scale), REPLICAS));
+        all.put("bulk", () -> paired("bulk", BULK, 40_000 * scale, Map.of(), 0));
+        all.put("small", () -> paired("small", SMALL, 150_000 * scale, Map.of(), 0));
+        all.put("services", () -> paired("services", SERVICES, 2_000 * scale, Map.of(), 0));
+        all.put("fanout", () -> paired("fanout", FANOUT, 5_000 * scale, Map.of(), 0));
+        all.put("quiet", () -> paired("quiet", QUIET, 500 * scale, Map.of(), 0));
+        all.put("replay", () -> paired("replay", QUIET, 500 * scale, Map.of(), (int) Math.ceil(300 * scale)));
+        int segmentBytes = (int) Math.clamp(16 * scale, 1, 1024) << 20;
+        all.put(RETENTION, () -> paired(RETENTION, BULK, 40_000 * scale, retention(segmentBytes), 0));
+        all.put(FLOOD, () -> new FloodWorkload((long) (5_000 * scale)));
         all.put("memory", MemoryWorkload::new);
         return all;
+    }
+
+    private static Workload paired(String name, Load load, double ratePerS, Map<String, String> topic, int backlogMb) {
+        return new SteadyWorkload(name, load, Pace.paired(ratePerS), SteadyWorkload.ALL_NODES, topic, backlogMb);
+    }
+
+    private static Workload latency(String name, int leadInS, double scale, int replicas, Map<String, String> topic) {
+        Pace pace = new Pace(1000, leadInS, seconds(15, scale), 3, 0);
+        return new SteadyWorkload("latency." + name, new Load(1, 1, 1, 1024, false, 0), pace, replicas, topic, 0);
+    }
+
+    /** Returns the settings of a topic whose partitions keep one full segment. */
+    static Map<String, String> retention(int segmentBytes) {
+        String bytes = Integer.toString(segmentBytes);
+        return Map.of("segment.bytes", bytes, "retention.bytes", bytes, "file.delete.delay.ms", "0");
     }
 
     private static int records(int count, double scale) {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.bench;
 
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -12,11 +14,30 @@ import java.util.Optional;
  * @param pids the local process ids, in the same order; if empty, CPU and memory are not measured
  * @param startCommand a shell command that starts the broker in the background and prints its pid last. It uses empty
  *     storage unless {@code KEEP} is 1. Empty if the bench cannot start the broker
+ * @param clientSettings settings that every client needs, such as those for TLS
+ * @param folders the folders that contain the nodes' data, if they are known
  */
-public record Target(String name, String bootstrap, List<Long> pids, Optional<String> startCommand) {
+public record Target(
+        String name,
+        String bootstrap,
+        List<Long> pids,
+        Optional<String> startCommand,
+        Map<String, String> clientSettings,
+        List<Path> folders) {
 
     public Target {
         pids = List.copyOf(pids);
+        clientSettings = Map.copyOf(clientSettings);
+        folders = List.copyOf(folders);
+    }
+
+    public Target(String name, String bootstrap, List<Long> pids, Optional<String> startCommand) {
+        this(name, bootstrap, pids, startCommand, Map.of(), List.of());
+    }
+
+    /** Returns the replication factor of workloads that run on one node and on clusters. */
+    int replicas() {
+        return Math.min(3, nodes());
     }
 
     /** Returns the first broker's process id, if it is known. */

@@ -20,7 +20,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
  * @param transactions the total number of measured transactions; a quarter as many run as warm-up
  * @param records the records per transaction, each for a different partition
  */
-record TransactionsWorkload(int producers, int transactions, int records) implements Workload {
+record TransactionsWorkload(int producers, int transactions, int records) implements Workload.OneShot {
 
     private static final int PARTITIONS = 12;
     private static final int RECORD_BYTES = 100;

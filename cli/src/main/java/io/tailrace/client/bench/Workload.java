@@ -14,7 +14,7 @@ interface Workload {
         return false;
     }
 
-    /** Returns true if the broker must be warmed up first. */
+    /** Returns true if the broker must be warmed up first, by {@link Suite#warmUp}. */
     default boolean wantsWarmBroker() {
         return !startsBroker();
     }
@@ -29,6 +29,66 @@ interface Workload {
         return true;
     }
 
-    /** Runs once, blocking, and returns the measures in a stable order. */
-    List<Measure> run(Target target, Progress progress) throws Exception;
+    /** Returns the default number of measured rounds. */
+    default int rounds() {
+        return 3;
+    }
+
+    /** Returns the default number of its own rounds that come before the measured ones. */
+    default int warmUpRounds() {
+        return 0;
+    }
+
+    /** Returns true if the workload has many short turns, so that its ratios cancel other work on the machine. */
+    default boolean isPaired() {
+        return warmUpRounds() > 0;
+    }
+
+    /** Creates the topics and clients that last for all rounds on a target. */
+    Session open(Target target) throws Exception;
+
+    /** The workload on one target. In each round, all sessions take a turn before any of them ends the round. */
+    interface Session {
+
+        /** Loads the target, and blocks until it has done all the work. */
+        void turn(Progress progress) throws Exception;
+
+        /**
+         * Returns the measures of the round in a stable order.
+         *
+         * @param counts false if the round is discarded, and must not be part of {@link #totals}
+         */
+        List<Measure> endRound(boolean counts) throws Exception;
+
+        /** Returns the measures over all rounds that count, such as rare delays that a median would hide. */
+        default List<Measure> totals() throws Exception {
+            return List.of();
+        }
+
+        default void close() throws Exception {}
+    }
+
+    /** A workload that keeps nothing between its turns. */
+    interface OneShot extends Workload {
+
+        /** Runs once, blocking, and returns the measures in a stable order. */
+        List<Measure> run(Target target, Progress progress) throws Exception;
+
+        @Override
+        default Session open(Target target) {
+            return new Session() {
+                private List<Measure> measures = List.of();
+
+                @Override
+                public void turn(Progress progress) throws Exception {
+                    measures = run(target, progress);
+                }
+
+                @Override
+                public List<Measure> endRound(boolean counts) {
+                    return measures;
+                }
+            };
+        }
+    }
 }

@@ -23,20 +23,17 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalDouble;
 import java.util.stream.Stream;
 
-/** {@code tailrace bench}: runs the same load alternately on two brokers, and reports medians and ratios. */
+/** {@code tailrace bench}: runs the same load on several brokers in turn, and reports medians and ratios. */
 public final class BenchCommand {
 
     static final String DEFAULT_ADDRESS = "localhost:9092";
-    private static final String KAFKA = "kafka";
 
-    /** A broker that is already running gets one warm-up round, and no round is discarded. */
-    private static final int WARM_UPS_IF_RUNNING = 1;
-
-    private static final int ROUNDS = 3;
-    private static final int WARM_UPS = 5;
-    private static final int MAX_OTHER_CPU_PERCENT = 5;
+    /** The options that apply only to brokers that the bench starts. */
+    private static final List<String> OWN_OPTIONS =
+            List.of("--peer", "--nodes", "--delay", "--tls", "--option", "--logs");
 
     private final TypedCommand call;
 
@@ -49,18 +46,27 @@ public final class BenchCommand {
         Verb bench = new Verb(
                 "bench",
                 "",
-                "Compares this Tailrace with Apache Kafka on this machine, or measures running brokers. Without --self and"
-                        + " --against, it measures the broker at " + DEFAULT_ADDRESS
-                        + ". If there is none, or with --peer, it"
-                        + " starts both brokers on free ports, empty disks and cores of their own, and removes them at the end."
-                        + " Brokers run in the order A B B A, so that background noise affects both. With a pid, it also"
-                        + " measures the CPU, memory and open files of that process.",
+                "Compares this Tailrace with Apache Kafka or other builds on this machine, or measures running brokers."
+                        + " Without --self and --against, it measures the broker at " + DEFAULT_ADDRESS
+                        + ". If there is none, or with --peer, it starts all brokers on free ports, empty disks and"
+                        + " cores of their own, and removes them at the end. The brokers take turns in each round, so"
+                        + " that background noise affects all of them. With a pid, it also measures the CPU, memory"
+                        + " and open files of that process.",
                 call -> new BenchCommand(call).run(),
                 Option.of(
                         "--peer",
-                        "JAR",
-                        "start both brokers, even if one runs here: '" + KAFKA
-                                + "', the tailrace.jar of another build with its libraries beside it, or a class path"),
+                        "[NAME=]BUILD",
+                        "start this build too; may be repeated: '" + OwnBrokers.KAFKA + "' (the default), a folder with"
+                                + " Tailrace or Apache Kafka, a tailrace.jar with its libraries beside it, a class path,"
+                                + " or 'none'"),
+                Option.of("--nodes", "N", "the nodes of each started build: 1 (the default) or 3"),
+                Option.of(
+                        "--delay",
+                        "MS",
+                        "add this round-trip time between nodes; with a list such as 20,0, each build runs with each"),
+                Option.flag("--tls", "clients connect to the started brokers with TLS"),
+                Option.of("-o --option", "KEY=VALUE", "a setting for every started Tailrace node; may be repeated"),
+                Option.of("--logs", "FOLDER", "copy the logs of the started nodes to this folder at the end"),
                 Option.of(
                         "--cores",
                         "LIST",
@@ -86,18 +92,22 @@ public final class BenchCommand {
                         "--only",
                         "NAME",
                         "the workloads to run, of " + String.join(", ", Suite.names())
-                                + " (default: those of the page of figures; all on running brokers)"),
-                Option.of("--rounds", "N", "the runs of each workload on each broker (default: " + ROUNDS + ")"),
+                                + " (default: " + String.join(", ", Suite.forOwnBrokers())
+                                + "; on running brokers, all that are not paired)"),
+                Option.of(
+                        "--rounds",
+                        "N",
+                        "the measured rounds of each workload (default: 40 of paired workloads, 12 of flood, 3 of others)"),
                 Option.of(
                         "--warm",
                         "N",
-                        "the maximum number of warm-up rounds; they end when one costs as much as the last (default: "
-                                + WARM_UPS + "; " + WARM_UPS_IF_RUNNING + " on running brokers)"),
+                        "the warm-up rounds of each paired workload (default: 30; 6 of flood). Before other workloads"
+                                + " they end when one costs as much as the last (default: at most 5; 1 on running brokers)"),
                 Option.of(
                         "--disturbed",
                         "PERCENT",
-                        "discard a round in which other processes used more CPU (default: " + MAX_OTHER_CPU_PERCENT
-                                + "; 100 on running brokers)"),
+                        "discard a round in which other processes used more CPU (default: 5; 100 for paired workloads"
+                                + " and on running brokers)"),
                 Option.of("--scale", "X", "multiplies record counts and seconds (default: 1)"),
                 Option.flag("--json", "print JSON, with every sample"),
                 Option.of(
@@ -110,6 +120,7 @@ public final class BenchCommand {
     private int run() throws Exception {
         try {
             call.value("--dir").map(Path::of).ifPresent(BenchCommand::checkFolder);
+            call.value("--logs").map(Path::of).ifPresent(BenchCommand::checkFolder);
             call.value("--report")
                     .map(it -> Path.of(it).toAbsolutePath().getParent())
                     .ifPresent(BenchCommand::checkFolder);
@@ -138,7 +149,7 @@ public final class BenchCommand {
     }
 
     private boolean isAboutOwnBrokers() {
-        return call.has("--peer") || call.has("--dir") || !cores().isEmpty();
+        return OWN_OPTIONS.stream().anyMatch(call::has) || call.has("--dir") || !cores().isEmpty();
     }
 
     private String cores() {
@@ -154,7 +165,7 @@ public final class BenchCommand {
             return false;
         }
         call.err()
-                .println("measures the broker at " + DEFAULT_ADDRESS + "; with --peer " + KAFKA
+                .println("measures the broker at " + DEFAULT_ADDRESS + "; with --peer " + OwnBrokers.KAFKA
                         + " this starts two brokers of its own");
         return true;
     }
@@ -162,10 +173,17 @@ public final class BenchCommand {
     private void compareOwn() throws Exception {
         Path parent = Path.of(call.value("--dir")
                 .orElse(Files.isDirectory(Path.of("/var/tmp")) ? "/var/tmp" : System.getProperty("java.io.tmpdir")));
-        String peer = call.value("--peer").filter(it -> !it.equals(KAFKA)).orElse(null);
-        Bench.Plan plan = plan(Suite.page(), WARM_UPS, MAX_OTHER_CPU_PERCENT);
-        OwnBrokers.Choice choice = new OwnBrokers.Choice(peer, CoreSplit.of(cores()), parent);
-        try (OwnBrokers brokers = OwnBrokers.prepare(choice, call.err())) {
+        Bench.Plan plan = plan(Suite.forOwnBrokers(), true);
+        OwnBrokers.Choice choice = new OwnBrokers.Choice(
+                peers(),
+                call.number("--nodes").orElse(1),
+                numbers(call, "--delay"),
+                call.has("--tls"),
+                call.pairs("--option"),
+                CoreSplit.of(cores()),
+                parent,
+                call.value("--logs").map(Path::of));
+        try (OwnBrokers brokers = OwnBrokers.prepare(choice, plan, call.err())) {
             Bench.Result result = run(brokers.startable(), brokers, plan, brokers.facts());
             call.out()
                     .println(
@@ -175,18 +193,29 @@ public final class BenchCommand {
         }
     }
 
+    private List<String> peers() {
+        return call.has("--peer")
+                ? call.all("--peer").stream().filter(it -> !it.equals("none")).toList()
+                : List.of(OwnBrokers.KAFKA);
+    }
+
     private void measureRunning() throws Exception {
-        if (call.has("--peer")) {
-            throw new IllegalArgumentException(
-                    "--peer is for brokers that the bench starts, without --self and --against");
+        for (String option : OWN_OPTIONS) {
+            if (call.has(option)) {
+                throw new IllegalArgumentException(
+                        option + " is for brokers that the bench starts, without --self and --against");
+            }
         }
         List<Target> targets = new ArrayList<>();
         targets.add(new Target(
-                "Tailrace", call.value("--self").orElse(DEFAULT_ADDRESS), pids(call, "--pid"), call.value("--start")));
+                "Tailrace",
+                call.value("--self").orElse(DEFAULT_ADDRESS),
+                numbers(call, "--pid"),
+                call.value("--start")));
         call.value("--against")
                 .ifPresent(address -> targets.add(
-                        new Target(address, address, pids(call, "--against-pid"), call.value("--against-start"))));
-        Bench.Plan plan = plan(List.copyOf(Suite.names()), WARM_UPS_IF_RUNNING, 100);
+                        new Target(address, address, numbers(call, "--against-pid"), call.value("--against-start"))));
+        Bench.Plan plan = plan(Suite.forRunningBrokers(), false);
         Bench.Result result = run(targets, () -> targets, plan, Map.of());
         if (call.has("--json")) {
             call.out().println(Report.json(result.comparison()).encodePrettily());
@@ -195,19 +224,22 @@ public final class BenchCommand {
         }
     }
 
-    static List<Long> pids(TypedCommand call, String option) {
+    static List<Long> numbers(TypedCommand call, String option) {
         return call.items(option).stream()
                 .map(it -> TypedCommand.number(option, it))
                 .toList();
     }
 
-    private Bench.Plan plan(List<String> workloads, int defaultWarmUps, double defaultDisturbed) {
+    private Bench.Plan plan(List<String> workloads, boolean ownBrokers) {
         return new Bench.Plan(
                 call.has("--only") ? call.items("--only") : workloads,
-                call.number("--rounds").orElse(ROUNDS),
-                call.number("--warm").orElse(defaultWarmUps),
-                call.decimal("--disturbed", defaultDisturbed) / 100,
-                call.decimal("--scale", 1));
+                call.number("--rounds"),
+                call.number("--warm"),
+                call.has("--disturbed")
+                        ? OptionalDouble.of(call.decimal("--disturbed", 0) / 100)
+                        : OptionalDouble.empty(),
+                call.decimal("--scale", 1),
+                ownBrokers);
     }
 
     /** Runs the bench. With {@code --report}, it rewrites that file after each workload. */
@@ -224,18 +256,21 @@ public final class BenchCommand {
 
     private String page(Bench.Result result, Map<String, String> machine) {
         Map<String, String> facts = new LinkedHashMap<>();
-        facts.put("command", "`bin/tailrace " + typed() + "`");
         facts.put("date", LocalDate.now().toString());
         facts.putAll(machine);
         facts.put("rounds", result.rounds());
-        return BenchPage.markdown(result.comparison(), facts);
+        return BenchPage.markdown(result.comparison(), typed(), facts);
     }
 
     private String typed() {
-        StringBuilder line = new StringBuilder("bench");
+        StringBuilder line = new StringBuilder("bin/tailrace bench");
         call.options()
                 .forEach((name, values) -> values.forEach(
-                        value -> line.append(' ').append(value.equals(name) ? name : name + " " + value)));
+                        value -> line.append(' ').append(value.equals(name) ? name : name + " " + quoted(value))));
         return line.toString();
+    }
+
+    private static String quoted(String word) {
+        return word.matches("[\\w@%+=:,./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
     }
 }

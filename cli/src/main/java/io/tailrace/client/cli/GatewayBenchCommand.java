@@ -53,7 +53,7 @@ final class GatewayBenchCommand {
         String self = call.value("--self").orElse(BenchCommand.DEFAULT_ADDRESS);
         GatewayBench.Plan plan = new GatewayBench.Plan(
                 call.value("--http").orElse("localhost:8080"),
-                new Target("Tailrace", self, BenchCommand.pids(call, "--pid"), Optional.empty()),
+                new Target("Tailrace", self, BenchCommand.numbers(call, "--pid"), Optional.empty()),
                 call.has("--only") ? call.items("--only") : List.copyOf(GatewayBench.names()),
                 call.number("--clients").orElse(10_000),
                 call.decimal("--rate", 10_000),

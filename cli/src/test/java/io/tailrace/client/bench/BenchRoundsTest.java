@@ -3,13 +3,13 @@ package io.tailrace.client.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.OutputStream;
-import java.io.PrintStream;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class BenchRoundsTest {
@@ -27,7 +27,7 @@ class BenchRoundsTest {
     private long nowNs;
 
     /** Takes ten seconds and finds how many rounds there have been. */
-    private final Workload workload = new Workload() {
+    private final Workload.OneShot workload = new Workload.OneShot() {
         @Override
         public String name() {
             return "work";
@@ -42,46 +42,55 @@ class BenchRoundsTest {
         }
     };
 
-    private BenchRounds rounds(int rounds, int warmUps) {
-        Progress progress = new Progress(new PrintStream(OutputStream.nullOutputStream()), false, 1);
-        return new BenchRounds(
-                comparison,
-                new BenchRounds.Rules(rounds, warmUps, 0.05),
-                progress,
-                target -> Optional.of(new OtherWork(1, machineS, 0, nowNs)));
+    private final BenchRounds rounds = new BenchRounds(
+            comparison, Progress.silent(), targets -> Optional.of(new OtherWork(1, machineS, 0, nowNs)));
+
+    private void run(int measured, int warmUps) throws Exception {
+        rounds.run(List.of(OURS, THEIRS), workload, new BenchRounds.Rules(measured, warmUps, 0.05));
     }
 
     @Test
     void letsTheTargetsTakeTurnsBothWaysRound() throws Exception {
-        rounds(3, 0).run(List.of(OURS, THEIRS), workload);
+        run(3, 0);
         assertThat(ran).containsExactly("ours", "theirs", "theirs", "ours", "ours", "theirs");
-        assertThat(BenchRounds.turns(1, 2)).containsExactly(0, 0);
+        assertThat(BenchRounds.order(1, 1)).containsExactly(0);
     }
 
     @Test
-    void repeatsRoundsBesideWhichTheMachineDidTooMuchElse() throws Exception {
-        othersS.addAll(List.of(0.4, 0.6));
-        BenchRounds rounds = rounds(2, 0);
-        rounds.run(List.of(OURS, THEIRS), workload);
-        assertThat(ran).containsExactly("ours", "theirs", "theirs", "ours", "theirs");
-        assertThat(comparison.rows().get("work.round").samples()).containsExactly(List.of(1.0, 4.0), List.of(3.0, 5.0));
+    void runsThreeTargetsInEveryOrder() {
+        assertThat(IntStream.range(-3, 3).mapToObj(round -> Arrays.toString(BenchRounds.order(3, round))))
+                .containsExactlyInAnyOrder(
+                        "[0, 1, 2]", "[0, 2, 1]", "[1, 0, 2]", "[1, 2, 0]", "[2, 0, 1]", "[2, 1, 0]");
+    }
+
+    @Test
+    void repeatsADisturbedRoundOnAllTargetsSoThatSamplesStayPaired() throws Exception {
+        othersS.addAll(List.of(0.4, 0.4, 0.0, 1.2));
+        run(2, 0);
+        assertThat(ran).containsExactly("ours", "theirs", "theirs", "ours", "ours", "theirs");
+        assertThat(comparison.rows().get("work.round").samples()).containsExactly(List.of(1.0, 5.0), List.of(2.0, 6.0));
         assertThat(rounds.summary()).contains("1 left out").doesNotContain("No undisturbed round");
     }
 
     @Test
     void saysWhatHasNoFigureBecauseTheMachineWasNeverQuiet() throws Exception {
         othersS.addAll(List.of(9.0, 0.0, 9.0));
-        BenchRounds rounds = rounds(1, 0);
-        rounds.run(List.of(OURS, THEIRS), workload);
-        assertThat(ran).containsExactly("ours", "theirs", "ours");
-        assertThat(comparison.rows().get("work.round").median(0)).isNaN();
-        assertThat(rounds.summary()).contains("2 left out", "No undisturbed round of work on ours");
+        run(1, 0);
+        assertThat(ran).containsExactly("ours", "theirs", "theirs", "ours");
+        assertThat(comparison.rows()).isEmpty();
+        assertThat(rounds.summary()).contains("2 left out", "No undisturbed round of work");
+    }
+
+    @Test
+    void discardsTheWorkloadsOwnWarmUpRounds() throws Exception {
+        run(1, 2);
+        assertThat(comparison.rows().get("work.round").samples()).containsExactly(List.of(5.0), List.of(6.0));
+        assertThat(rounds.summary()).isEqualTo("1 of work after 2 to warm up");
     }
 
     @Test
     void warmsUpNoOftenerThanItMay() throws Exception {
-        BenchRounds rounds = rounds(1, 1);
-        rounds.warmUp(List.of(OURS, THEIRS), workload);
+        rounds.warmUp(List.of(OURS, THEIRS), workload, 1);
         assertThat(ran).containsExactly("ours", "theirs");
         assertThat(comparison.rows()).isEmpty();
     }

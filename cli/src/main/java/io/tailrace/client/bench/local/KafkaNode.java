@@ -2,9 +2,14 @@
 package io.tailrace.client.bench.local;
 
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
 import java.util.stream.Stream;
 
 /**
@@ -14,17 +19,13 @@ import java.util.stream.Stream;
  * @param jars the directory with its jars
  * @param version Kafka's version
  */
-record KafkaNode(Path jars, String version) {
+record KafkaNode(Path jars, String version) implements Build {
 
     private static final String SETTINGS =
             """
             process.roles=broker,controller
-            node.id=1
-            controller.quorum.voters=1@localhost:%2$d
-            listeners=PLAINTEXT://localhost:%1$d,CONTROLLER://localhost:%2$d
-            inter.broker.listener.name=PLAINTEXT
             controller.listener.names=CONTROLLER
-            listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT
+            listener.security.protocol.map=CONTROLLER:PLAINTEXT,PEERS:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL
             num.network.threads=3
             num.io.threads=8
             socket.send.buffer.bytes=102400
@@ -47,23 +48,57 @@ record KafkaNode(Path jars, String version) {
             "-Dlog4j2.loggerContextFactory=org.apache.logging.log4j.simple.SimpleLoggerContextFactory",
             "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn");
 
-    /** @param jars the directory to which Maven copied the jars */
-    static KafkaNode of(Path jars) throws IOException {
+    /** Returns the Apache Kafka whose jars are in a directory, if there is one. */
+    static Optional<KafkaNode> in(Path jars) throws IOException {
         try (Stream<Path> files = Files.list(jars)) {
-            String server = files.map(file -> file.getFileName().toString())
-                    .filter(name -> name.startsWith("kafka-server-") && Character.isDigit(name.charAt(13)))
+            return files.map(file -> file.getFileName().toString())
+                    .filter(name -> name.matches("kafka-server-[0-9].*\\.jar"))
                     .findFirst()
-                    .orElseThrow(() -> new IOException("no Apache Kafka is in " + jars));
-            return new KafkaNode(jars, server.substring(13, server.length() - ".jar".length()));
+                    .map(name -> new KafkaNode(jars, name.substring("kafka-server-".length(), name.lastIndexOf('.'))));
         }
     }
 
-    /**
-     * Writes the settings and formats a template data directory. Each start copies it, because formatting takes as long
-     * as a start.
-     */
-    void prepare(Path folder, int port, int controllerPort) throws IOException, InterruptedException {
-        Files.writeString(folder.resolve(SETTINGS_FILE), SETTINGS.formatted(port, controllerPort));
+    @Override
+    public String defaultName() {
+        return "Apache Kafka " + version;
+    }
+
+    @Override
+    public String description() {
+        return "version " + version + ", with the settings and JVM flags of its distribution";
+    }
+
+    @Override
+    public String prepare(Path folder, Layout layout, int id, Map<String, String> settings, CoreSplit cores)
+            throws IOException, InterruptedException {
+        String listeners = layout.listeners(id);
+        String advertised = listeners;
+        if (layout.isCluster()) {
+            listeners += ",PEERS://" + Layout.HOST + ":" + layout.peerPort(id);
+            advertised += ",PEERS://" + layout.peerHost() + ":" + layout.peerPort(id);
+        }
+        Properties all = new Properties();
+        all.load(new StringReader(SETTINGS));
+        all.setProperty("node.id", Integer.toString(id));
+        all.setProperty("listeners", listeners + ",CONTROLLER://" + Layout.HOST + ":" + (layout.peerPort(id) + 1));
+        all.setProperty("advertised.listeners", advertised);
+        all.setProperty("inter.broker.listener.name", layout.isCluster() ? "PEERS" : "PLAINTEXT");
+        all.setProperty(
+                "controller.quorum.voters",
+                layout.join(peer -> peer + "@" + layout.peerHost() + ":" + (layout.peerPort(peer) + 1)));
+        settings.forEach(all::setProperty);
+        try (OutputStream out = Files.newOutputStream(folder.resolve(SETTINGS_FILE))) {
+            all.store(out, null);
+        }
+        format(folder);
+        return StartScript.of(
+                folder,
+                "cp -R " + FORMATTED + " data",
+                Stream.concat(cores.prefix().stream(), command().stream()).toList());
+    }
+
+    /** Formats a template data directory. Each start copies it, because formatting takes as long as a start. */
+    private void format(Path folder) throws IOException, InterruptedException {
         Path log = folder.resolve("format.log");
         Process format = new ProcessBuilder(Stream.of(
                                 List.of(TailraceNode.java(), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"),
@@ -82,12 +117,7 @@ record KafkaNode(Path jars, String version) {
         Files.move(folder.resolve("data"), folder.resolve(FORMATTED));
     }
 
-    /** Returns the shell command that creates an empty {@code data} directory. */
-    String fresh() {
-        return "cp -R " + FORMATTED + " data";
-    }
-
-    List<String> command() {
+    private List<String> command() {
         return Stream.of(
                         List.of(TailraceNode.java(), "-Xmx1G", "-Xms1G", "-server", "-XX:+UseG1GC"),
                         List.of("-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35"),

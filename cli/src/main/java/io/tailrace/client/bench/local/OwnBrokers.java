@@ -2,112 +2,212 @@
 package io.tailrace.client.bench.local;
 
 import io.tailrace.client.bench.Bench;
+import io.tailrace.client.bench.Cleanup;
+import io.tailrace.client.bench.Clients;
+import io.tailrace.client.bench.Programs;
 import io.tailrace.client.bench.StartedBroker;
 import io.tailrace.client.bench.Target;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Runs this Tailrace and a second broker on free ports with empty directories. They start with the first workload that needs
+ * Runs this Tailrace and its peers on free ports with empty directories. They start with the first workload that needs
  * them. When this object is closed or the process ends, they stop and their files are deleted.
  */
 public final class OwnBrokers implements Bench.Running, AutoCloseable {
 
-    private static final String OURS = "Tailrace";
+    /** The location of the Apache Kafka that the build fetches. */
+    public static final String KAFKA = "kafka";
+
+    private static final String PASSWORD = "bench-only";
 
     /**
      * The brokers to start.
      *
-     * @param peer the {@code tailrace.jar} of another build or a class path, or null for Apache Kafka
-     * @param parent folder for the data of both
+     * @param peers the other builds, each as {@code LOCATION} or {@code NAME=LOCATION}; see {@link Build#find}
+     * @param nodes the number of nodes of each side
+     * @param delaysMs round-trip times between nodes. Each build is a side once for each of them
+     * @param tls true if clients use TLS
+     * @param options further settings for all builds of Tailrace
+     * @param parent the folder for the data of all nodes
+     * @param logs the folder that receives the nodes' logs at the end
      */
-    public record Choice(@Nullable String peer, CoreSplit cores, Path parent) {}
+    public record Choice(
+            List<String> peers,
+            int nodes,
+            List<Long> delaysMs,
+            boolean tls,
+            Map<String, String> options,
+            CoreSplit cores,
+            Path parent,
+            Optional<Path> logs) {
 
+        public Choice {
+            if (nodes != 1 && nodes != 3) {
+                throw new IllegalArgumentException("--nodes must be 1 or 3, not " + nodes);
+            }
+            if (!delaysMs.isEmpty() && nodes == 1) {
+                throw new IllegalArgumentException("--delay is between nodes, so it needs --nodes 3");
+            }
+            if (delaysMs.stream().anyMatch(delay -> delay < 0 || delay > 1000)) {
+                throw new IllegalArgumentException("--delay must be between 0 and 1000 ms");
+            }
+        }
+    }
+
+    /** A node, as a target of its own with a start command. */
+    private record Node(Target target, Path folder) {}
+
+    private record Side(String name, Layout layout, List<Node> nodes) {}
+
+    private final Choice choice;
     private final Path folder;
     private final PrintStream err;
-    private final List<Target> targets = new ArrayList<>();
+    private final List<Side> sides = new ArrayList<>();
+    private final Set<Integer> ports = new HashSet<>();
+    private final Map<String, String> nodeSettings = new LinkedHashMap<>();
+    private final Map<String, String> clientSettings = new HashMap<>();
     private final Map<String, String> facts = new LinkedHashMap<>();
+    private final Cleanup cleanup = new Cleanup();
     private final Thread atExit = new Thread(this::remove, "bench-cleaner");
 
-    private OwnBrokers(Path folder, PrintStream err) {
-        this.folder = folder;
+    private OwnBrokers(Choice choice, PrintStream err) throws IOException {
+        this.choice = choice;
+        this.folder = Files.createTempDirectory(choice.parent().toAbsolutePath(), "tailrace-bench-");
         this.err = err;
     }
 
-    /** Fetches missing jars and prepares both brokers for their start. */
-    public static OwnBrokers prepare(Choice choice, PrintStream err) throws IOException, InterruptedException {
-        Path home = TailraceNode.ourHome();
-        Path kafkaJars = choice.peer() == null ? KafkaJars.fetched(home, err) : null;
-        TailraceNode other = choice.peer() == null ? null : TailraceNode.of(choice.peer());
-        OwnBrokers brokers = new OwnBrokers(Files.createTempDirectory(choice.parent(), "tailrace-bench-"), err);
-        Runtime.getRuntime().addShutdownHook(brokers.atExit);
-        brokers.facts.put("machine", MachineFacts.machine());
-        brokers.facts.put("disk", MachineFacts.disk(brokers.folder));
-        brokers.facts.put("cores", choice.cores().description());
-        brokers.facts.put(OURS, MachineFacts.commit(home));
-        brokers.add(OURS, TailraceNode.ours(), choice.cores());
-        if (other != null) {
-            brokers.facts.put("peer", other.program());
-            brokers.add("peer", other, choice.cores());
-        } else if (kafkaJars != null) {
-            brokers.addKafka(KafkaNode.of(kafkaJars), choice.cores());
+    /** Fetches missing jars and prepares all nodes for their start. */
+    public static OwnBrokers prepare(Choice choice, Bench.Plan plan, PrintStream err)
+            throws IOException, InterruptedException {
+        if (choice.tls() && !plan.supportsTls()) {
+            throw new IllegalArgumentException("--tls is only for the paired workloads, such as --only bulk,services");
         }
-        choice.cores().pinLoad();
+        Map<String, Build> builds = builds(choice.peers(), err);
+        OwnBrokers brokers = new OwnBrokers(choice, err);
+        Runtime.getRuntime().addShutdownHook(brokers.atExit);
+        brokers.prepare(builds, plan);
         return brokers;
     }
 
-    private void add(String name, TailraceNode node, CoreSplit cores) throws IOException {
-        int port = freePorts(1).getFirst();
-        Path own = Files.createDirectory(folder.resolve("broker-" + targets.size()));
-        add(name, port, StartScript.of(own, "", with(cores, node.command(port))));
-    }
-
-    private void addKafka(KafkaNode node, CoreSplit cores) throws IOException, InterruptedException {
-        List<Integer> ports = freePorts(2);
-        Path own = Files.createDirectory(folder.resolve("broker-" + targets.size()));
-        node.prepare(own, ports.get(0), ports.get(1));
-        String script = StartScript.of(own, node.fresh(), with(cores, node.command()));
-        add("Apache Kafka " + node.version(), ports.get(0), script);
-    }
-
-    private void add(String name, int port, String script) {
-        targets.add(new Target(name, "localhost:" + port, List.of(), Optional.of(script)));
-    }
-
-    private static List<String> with(CoreSplit cores, List<String> command) {
-        return Stream.concat(cores.prefix().stream(), command.stream()).toList();
-    }
-
-    /** Keeps all sockets open until the end, so that the ports are distinct. */
-    private static List<Integer> freePorts(int count) throws IOException {
-        List<ServerSocket> sockets = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
+    private static Map<String, Build> builds(List<String> peers, PrintStream err)
+            throws IOException, InterruptedException {
+        Map<String, Build> builds = new LinkedHashMap<>(Map.of("Tailrace", TailraceNode.ours()));
+        for (String peer : peers) {
+            int equals = peer.matches("[^/=]+=.+") && !Files.exists(Path.of(peer)) ? peer.indexOf('=') : -1;
+            Build build = Build.find(peer.substring(equals + 1), err);
+            String name = equals < 0 ? build.defaultName() : peer.substring(0, equals);
+            builds.put(unique(name, builds.keySet()), build);
         }
-        List<Integer> ports = new ArrayList<>();
-        for (ServerSocket socket : sockets) {
-            ports.add(socket.getLocalPort());
-            socket.close();
-        }
-        return ports;
+        return builds;
     }
 
-    /** Returns the targets with their start commands, without starting them. */
+    private static String unique(String name, Set<String> taken) {
+        String unique = name;
+        for (int n = 2; taken.contains(unique); n++) {
+            unique = name + " " + n;
+        }
+        return unique;
+    }
+
+    private void prepare(Map<String, Build> builds, Bench.Plan plan) throws IOException, InterruptedException {
+        cleanup.add(this::deleteFolder);
+        if (plan.needsRetention()) {
+            nodeSettings.put("log.retention.check.interval.ms", "1000");
+        }
+        if (choice.tls()) {
+            createCertificate();
+        }
+        facts.put("machine", MachineFacts.machine());
+        facts.put("disk", MachineFacts.disk(folder));
+        facts.put("cores", choice.cores().description());
+        for (Map.Entry<String, Build> build : builds.entrySet()) {
+            facts.put(build.getKey(), build.getValue().description());
+            if (choice.delaysMs().isEmpty()) {
+                addSide(build.getKey(), build.getValue(), Layout.HOST);
+            }
+            for (long delayMs : choice.delaysMs().stream().distinct().toList()) {
+                Layout layout = addSide(build.getKey() + ", " + delayMs + " ms", build.getValue(), Layout.RELAY_HOST);
+                startRelays(layout, Duration.ofMillis(delayMs));
+            }
+        }
+        cleanup.add(StartedBroker::killAll);
+        choice.cores().pinLoad();
+    }
+
+    /** Creates one self-signed certificate, which all nodes present and all clients trust. */
+    private void createCertificate() throws IOException, InterruptedException {
+        String store = folder.resolve("tls.p12").toString();
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(), "-genkeypair"));
+        command.addAll(List.of("-keyalg", "EC", "-dname", "CN=localhost", "-ext", "SAN=dns:localhost"));
+        command.addAll(List.of("-keystore", store, "-storetype", "PKCS12", "-storepass", PASSWORD));
+        Programs.run(command.toArray(String[]::new));
+        Map.of("type", "PKCS12", "location", store, "password", PASSWORD).forEach((key, value) -> {
+            nodeSettings.put("ssl.keystore." + key, value);
+            clientSettings.put("ssl.truststore." + key, value);
+        });
+        clientSettings.put("security.protocol", "SSL");
+    }
+
+    private Layout addSide(String name, Build build, String peerHost) throws IOException, InterruptedException {
+        Layout layout = Layout.find(choice.nodes(), peerHost, choice.tls(), ports);
+        Map<String, String> settings = new LinkedHashMap<>(nodeSettings);
+        if (build instanceof TailraceNode) {
+            settings.putAll(choice.options());
+        }
+        List<Node> nodes = new ArrayList<>();
+        for (int id : layout.ids()) {
+            Path own = Files.createDirectory(folder.resolve("side-" + (sides.size() + 1) + "-node-" + id));
+            cleanup.add(() -> keepLog(own));
+            String script = build.prepare(own, layout, id, settings, choice.cores());
+            nodes.add(new Node(new Target(name, layout.plainAddress(id), List.of(), Optional.of(script)), own));
+        }
+        sides.add(new Side(name, layout, nodes));
+        return layout;
+    }
+
+    private void startRelays(Layout layout, Duration roundTrip) throws IOException {
+        for (int id : layout.ids()) {
+            for (int port = layout.peerPort(id); port < layout.peerPort(id) + Layout.PEER_PORTS; port++) {
+                InetSocketAddress address = new InetSocketAddress(layout.peerHost(), port);
+                cleanup.add(DelayRelay.start(address, new InetSocketAddress(Layout.HOST, port), roundTrip)::close);
+            }
+        }
+    }
+
+    /** Returns the targets without starting them. Only a single node has a start command. */
     public List<Target> startable() {
-        return List.copyOf(targets);
+        return sides.stream().map(side -> target(side, List.of())).toList();
+    }
+
+    private Target target(Side side, List<Long> pids) {
+        return new Target(
+                side.name(),
+                side.layout().bootstrap(),
+                pids,
+                side.layout().isCluster()
+                        ? Optional.empty()
+                        : side.nodes().getFirst().target().startCommand(),
+                clientSettings,
+                side.nodes().stream().map(Node::folder).toList());
     }
 
     /** Returns the test conditions by heading. */
@@ -115,33 +215,51 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         return facts;
     }
 
+    /** Starts one side after the other, because many JVMs that start at once can miss their timeouts. */
     @Override
-    public List<Target> targets() throws IOException, InterruptedException {
-        List<StartedBroker> started = new ArrayList<>();
-        for (Target target : targets) {
-            started.add(StartedBroker.start(target, false));
-        }
-        List<Target> served = new ArrayList<>();
-        for (int i = 0; i < targets.size(); i++) {
-            Target target = targets.get(i);
-            StartedBroker broker = started.get(i);
-            try {
-                broker.awaitAnswer();
-            } catch (IOException failed) {
-                throw new IOException(failed.getMessage() + ": " + lastLines(folder.resolve("broker-" + i)), failed);
+    public List<Target> targets() throws Exception {
+        List<Target> targets = new ArrayList<>();
+        for (Side side : sides) {
+            Target target = target(side, start(side.nodes()));
+            if (side.layout().isCluster()) {
+                Clients.awaitCluster(target);
             }
-            err.println(target.name() + " runs as process " + broker.pid() + " on " + target.bootstrap());
-            served.add(new Target(target.name(), target.bootstrap(), List.of(broker.pid()), target.startCommand()));
+            String pids = target.pids().stream().map(String::valueOf).collect(Collectors.joining(","));
+            err.println(target.name() + " runs as process " + pids + " on " + target.bootstrap());
+            targets.add(target);
         }
-        return served;
+        return targets;
     }
 
-    private static String lastLines(Path broker) throws IOException {
-        List<String> lines = Files.readAllLines(broker.resolve("log"));
+    private static List<Long> start(List<Node> nodes) throws IOException, InterruptedException {
+        List<StartedBroker> started = new ArrayList<>();
+        for (Node node : nodes) {
+            started.add(StartedBroker.start(node.target(), false));
+        }
+        for (int i = 0; i < nodes.size(); i++) {
+            try {
+                started.get(i).awaitAnswer();
+            } catch (IOException failed) {
+                throw new IOException(
+                        failed.getMessage() + ": " + lastLines(nodes.get(i).folder()), failed);
+            }
+        }
+        return started.stream().map(StartedBroker::pid).toList();
+    }
+
+    private static String lastLines(Path node) throws IOException {
+        List<String> lines = Files.readAllLines(node.resolve("log"));
         return String.join("\n", lines.subList(Math.max(0, lines.size() - 20), lines.size()));
     }
 
-    /** Stops both brokers and removes their files. */
+    private void keepLog(Path node) throws IOException {
+        if (choice.logs().isPresent() && Files.exists(node.resolve("log"))) {
+            Path copy = choice.logs().get().resolve(node.getFileName() + ".log");
+            Files.copy(node.resolve("log"), copy, StandardCopyOption.REPLACE_EXISTING);
+        }
+    }
+
+    /** Stops all nodes and removes their files. */
     @Override
     public void close() {
         remove();
@@ -149,13 +267,18 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
     }
 
     private void remove() {
-        StartedBroker.killAll();
-        try (Stream<Path> files = Files.exists(folder) ? Files.walk(folder) : Stream.empty()) {
+        try {
+            cleanup.close();
+        } catch (IOException left) {
+            throw new UncheckedIOException(left.getMessage() + "; some files may be left in " + folder, left);
+        }
+    }
+
+    private void deleteFolder() throws IOException {
+        try (Stream<Path> files = Files.walk(folder)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.deleteIfExists(file);
             }
-        } catch (IOException left) {
-            throw new UncheckedIOException("some files are left in " + folder, left);
         }
     }
 }

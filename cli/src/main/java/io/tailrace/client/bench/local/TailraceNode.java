@@ -6,7 +6,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
@@ -15,10 +18,11 @@ import java.util.stream.Stream;
  * @param program {@code tailrace.jar} beside its libraries, or a class path
  * @param home the folder that has {@code bin/jvm}
  */
-record TailraceNode(String program, Path home) {
+record TailraceNode(String program, Path home) implements Build {
 
     private static final String MAIN = "io.tailrace.broker.Main";
     private static final int AOT_CACHE = 25;
+    private static final String SECRET = UUID.randomUUID().toString();
 
     /** Returns a node of the running build. */
     static TailraceNode ours() {
@@ -52,14 +56,54 @@ record TailraceNode(String program, Path home) {
         return Files.isRegularFile(home.resolve("bin/jvm/broker"));
     }
 
-    /** Returns the start command. The node keeps its logs in {@code data}, below the working directory. */
-    List<String> command(int port) throws IOException {
-        List<String> command = new ArrayList<>(List.of(java()));
+    @Override
+    public String defaultName() {
+        return "peer";
+    }
+
+    @Override
+    public String description() throws IOException, InterruptedException {
+        boolean isInHome = !program.contains(File.pathSeparator)
+                && Path.of(program).toAbsolutePath().startsWith(home);
+        return isInHome || equals(ours()) ? MachineFacts.commit(home) : program;
+    }
+
+    @Override
+    public String prepare(Path folder, Layout layout, int id, Map<String, String> settings, CoreSplit cores)
+            throws IOException {
+        Map<String, String> all = new LinkedHashMap<>();
+        all.put("listeners", layout.listeners(id));
+        all.put("http.port", "0");
+        all.put("log.dirs", "data");
+        if (layout.isCluster()) {
+            all.put("node.id", Integer.toString(id));
+            all.put("cluster.listener", Layout.HOST + ":" + layout.peerPort(id));
+            all.put("cluster.advertised.host", layout.peerHost());
+            all.put("cluster.secret", SECRET);
+            all.put(
+                    "controller.quorum.bootstrap.servers",
+                    layout.join(peer -> layout.peerHost() + ":" + layout.peerPort(peer)));
+        }
+        all.putAll(settings);
+        List<String> command = new ArrayList<>(cores.prefix());
+        command.addAll(launcher());
+        command.add("start");
+        all.forEach((key, value) -> command.addAll(List.of("-o", key + "=" + value)));
+        return StartScript.of(folder, "", command);
+    }
+
+    /** Returns the command up to its arguments. The script itself would train a class archive during the measurement. */
+    private List<String> launcher() throws IOException {
+        List<String> command = new ArrayList<>(
+                List.of("env", "MALLOC_MMAP_THRESHOLD_=1048576", "MALLOC_TRIM_THRESHOLD_=16777216", java()));
         if (hasFlags(home)) {
             command.add("@" + home.resolve("bin/jvm/common"));
             command.add("@" + home.resolve("bin/jvm/broker"));
         }
         int java = Runtime.version().feature();
+        if (java >= 22) {
+            command.addAll(List.of("-XX:TrimNativeHeapInterval=10000", "-Xlog:trimnative=off"));
+        }
         if (java >= 23) {
             command.add("--sun-misc-unsafe-memory-access=allow");
         }
@@ -72,8 +116,6 @@ record TailraceNode(String program, Path home) {
         } else {
             command.addAll(List.of("--enable-native-access=ALL-UNNAMED", "-cp", program, MAIN));
         }
-        command.addAll(List.of(
-                "start", "-o", "listeners=PLAINTEXT://localhost:" + port, "-o", "http.port=0", "-o", "log.dirs=data"));
         return command;
     }
 

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.bench;
+
+import java.io.IOException;
+import java.util.Deque;
+import java.util.concurrent.ConcurrentLinkedDeque;
+
+/** Runs steps in the reverse order of their addition, like a try-with-resources statement of any length. Thread-safe. */
+public final class Cleanup implements AutoCloseable {
+
+    /** A step that releases something. */
+    public interface Step {
+        void run() throws Exception;
+    }
+
+    private final Deque<Step> steps = new ConcurrentLinkedDeque<>();
+
+    public void add(Step step) {
+        steps.push(step);
+    }
+
+    /** Runs every step once, even if an earlier one fails, and then throws the first failure. */
+    @Override
+    public void close() throws IOException {
+        IOException failure = null;
+        for (Step step = steps.poll(); step != null; step = steps.poll()) {
+            try {
+                step.run();
+            } catch (Exception e) {
+                if (failure == null) {
+                    failure = new IOException("the bench could not clean up: " + e.getMessage(), e);
+                } else {
+                    failure.addSuppressed(e);
+                }
+            }
+        }
+        if (failure != null) {
+            throw failure;
+        }
+    }
+}

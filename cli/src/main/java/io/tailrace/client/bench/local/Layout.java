@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.bench.local;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * The addresses of one side's nodes. Each node has a block of ports: for clients, for clients with TLS, and three for
+ * the other nodes.
+ *
+ * @param firstPorts the first port of each node's block; a node's id is its index plus one
+ * @param peerHost the host at which nodes reach each other: {@link #HOST}, or {@link #RELAY_HOST} with a delay
+ * @param tls true if the nodes listen for clients with TLS too
+ */
+record Layout(List<Integer> firstPorts, String peerHost, boolean tls) {
+
+    static final String HOST = "127.0.0.1";
+
+    /** Tailrace advertises another host to its peers, but no other port. So relays use the same ports on this host. */
+    static final String RELAY_HOST = "127.0.0.2";
+
+    static final int PEER_PORTS = 3;
+    private static final int BLOCK = 2 + PEER_PORTS;
+
+    /** The range is below the ephemeral ports, which outgoing connections could take before a node starts. */
+    private static final int MIN_PORT = 10_000;
+
+    private static final int MAX_PORT = 32_000;
+
+    /**
+     * Finds free ports.
+     *
+     * @param taken the blocks of other layouts, whose nodes may not run yet. The new blocks are added
+     */
+    static Layout find(int nodes, String peerHost, boolean tls, Set<Integer> taken) throws IOException {
+        List<Integer> firstPorts = new ArrayList<>();
+        for (int attempt = 0; firstPorts.size() < nodes; attempt++) {
+            if (attempt == 1000) {
+                throw new IOException("found no free ports between " + MIN_PORT + " and " + MAX_PORT);
+            }
+            int first = BLOCK * ThreadLocalRandom.current().nextInt(MIN_PORT / BLOCK, MAX_PORT / BLOCK);
+            if (taken.add(first) && IntStream.range(first, first + BLOCK).allMatch(Layout::isFree)) {
+                firstPorts.add(first);
+            }
+        }
+        return new Layout(firstPorts, peerHost, tls);
+    }
+
+    private static boolean isFree(int port) {
+        try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+            return socket.isBound();
+        } catch (IOException inUse) {
+            return false;
+        }
+    }
+
+    List<Integer> ids() {
+        return IntStream.rangeClosed(1, firstPorts.size()).boxed().toList();
+    }
+
+    boolean isCluster() {
+        return firstPorts.size() > 1;
+    }
+
+    String plainAddress(int id) {
+        return "localhost:" + firstPorts.get(id - 1);
+    }
+
+    private String tlsAddress(int id) {
+        return "localhost:" + (firstPorts.get(id - 1) + 1);
+    }
+
+    /** Returns the first of a node's ports for other nodes. */
+    int peerPort(int id) {
+        return firstPorts.get(id - 1) + 2;
+    }
+
+    /** Returns a node's listeners for clients, as in the setting {@code listeners}. */
+    String listeners(int id) {
+        return "PLAINTEXT://" + plainAddress(id) + (tls ? ",SSL://" + tlsAddress(id) : "");
+    }
+
+    String bootstrap() {
+        return join(id -> tls ? tlsAddress(id) : plainAddress(id));
+    }
+
+    /** Returns one entry for each node, separated by commas. */
+    String join(Function<Integer, String> entry) {
+        return ids().stream().map(entry).collect(Collectors.joining(","));
+    }
+}
