@@ -16,6 +16,9 @@ import java.util.Map;
  * of a moving replica waits here until a piece is due: a fetch with a small limit. After a piece, the other partitions
  * have the connection for as long as the piece took.
  *
+ * <p>Pieces grow until they copy at least twice as fast as producers write to the moving partitions. On a busy node a fetch
+ * takes long, so pieces of a fixed size would never catch up.
+ *
  * <p>A replica that has reached the leader's high watermark never waits, because acknowledgements already depend on it.
  */
 final class MovePieces {
@@ -26,12 +29,14 @@ final class MovePieces {
     /** Limits the pause after a piece, whose duration may include a wait at the leader. */
     private static final long MAX_PAUSE_MS = 100;
 
+    /** A moving replica's fetch offset, and the high watermark in the response to it. */
+    private record Progress(long fetchOffset, long highWatermark) {}
+
     private final CopyPace pace;
     private final FetchOrder order = new FetchOrder();
     private final Map<PartitionKey, FollowerTurn.Position> waiting = new LinkedHashMap<>();
 
-    /** The high watermark in the leader's last response, for each moving replica. */
-    private final Map<PartitionKey, Long> highWatermarks = new HashMap<>();
+    private final Map<PartitionKey, Progress> progress = new HashMap<>();
 
     private boolean isUnderWay;
     private long beganAtMs;
@@ -39,6 +44,9 @@ final class MovePieces {
 
     /** The size of the last response without a piece. */
     private int otherBytes;
+
+    /** The size that a piece needs to gain on the producers. */
+    private long gainingBytes;
 
     MovePieces(CopyPace pace) {
         this.pace = pace;
@@ -70,9 +78,9 @@ final class MovePieces {
     }
 
     private boolean isBehind(FollowerTurn.Position position) {
+        Progress last = progress.get(position.partition());
         return pace.isMoving(position.partition())
-                && position.position().fetchOffset()
-                        < highWatermarks.getOrDefault(position.partition(), Long.MAX_VALUE);
+                && (last == null || position.position().fetchOffset() < last.highWatermark);
     }
 
     /** Returns true if the last selection begins with moving replicas. The leader fills a response from the front. */
@@ -84,7 +92,8 @@ final class MovePieces {
      * Returns the size limit of a piece. It grows with the other traffic, so that busy producers cannot starve a move.
      */
     int maxBytes() {
-        return (int) Math.min(ReplicaServerVerticle.MAX_BYTES, Math.max(pace.pieceBytes(), otherBytes));
+        return (int) Math.min(
+                ReplicaServerVerticle.MAX_BYTES, Math.max(Math.max(pace.pieceBytes(), gainingBytes), otherBytes));
     }
 
     /** Returns the time of the next selection, or {@code Long.MAX_VALUE} if no position waits. */
@@ -101,16 +110,33 @@ final class MovePieces {
     void answered(List<FollowerTurn.Answer> answers) {
         if (isUnderWay) {
             order.answered(answers);
-            highWatermarks.keySet().removeIf(it -> !pace.isMoving(it));
+            progress.keySet().removeIf(it -> !pace.isMoving(it));
+            resize(answers);
         } else {
             otherBytes =
                     answers.stream().mapToInt(it -> it.records().remaining()).sum();
         }
         for (FollowerTurn.Answer it : answers) {
             if (it.answer() != null && it.answer().highWatermark() >= 0 && pace.isMoving(it.partition())) {
-                highWatermarks.put(it.partition(), it.answer().highWatermark());
+                progress.put(
+                        it.partition(),
+                        new Progress(it.position().fetchOffset(), it.answer().highWatermark()));
             }
         }
+    }
+
+    /** Compares the offsets that the previous piece copied with those that producers have written since. */
+    private void resize(List<FollowerTurn.Answer> answers) {
+        long copied = 0;
+        long produced = 0;
+        for (FollowerTurn.Answer it : answers) {
+            Progress last = progress.get(it.partition());
+            if (last != null && it.answer() != null && it.answer().highWatermark() >= 0) {
+                copied += it.position().fetchOffset() - last.fetchOffset;
+                produced += it.answer().highWatermark() - last.highWatermark;
+            }
+        }
+        gainingBytes = copied < 2 * produced ? 2L * maxBytes() : gainingBytes * 7 / 8;
     }
 
     /** Drops the waiting positions, because the shards will return all positions again. */

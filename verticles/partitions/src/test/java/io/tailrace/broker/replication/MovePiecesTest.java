@@ -77,11 +77,37 @@ class MovePiecesTest {
         assertThat(pieces.maxBytes()).isEqualTo(3_000_000);
     }
 
+    @Test
+    void piecesGrowUntilTheyGainOnTheProducersAndShrinkAfterwards() {
+        int recordBytes = 1_000;
+        long offset = 0;
+        long highWatermark = 20_000;
+        // Between two pieces, producers write more than the smallest piece holds.
+        for (long nowMs = 0; offset < highWatermark; nowMs += 100) {
+            assertThat(nowMs).isLessThan(10_000);
+            pieces.select(List.of(at(moving, offset)), nowMs);
+            int bytes = pieces.maxBytes();
+            highWatermark += 300;
+            answer(at(moving, offset), bytes, highWatermark, nowMs);
+            offset += bytes / recordBytes;
+        }
+
+        for (int i = 0; i < 30; i++) {
+            pieces.select(List.of(at(moving, i)), 20_000 + 1_000 * i);
+            answer(at(moving, i), recordBytes, highWatermark, 20_000 + 1_000 * i);
+        }
+        assertThat(pieces.maxBytes()).isEqualTo(RATE / 100);
+    }
+
     private void answer(Position asked, int bytes, long nowMs) {
+        answer(asked, bytes, HIGH_WATERMARK, nowMs);
+    }
+
+    private void answer(Position asked, int bytes, long highWatermark, long nowMs) {
         List<Answer> answers = List.of(new Answer(
                 asked.partition(),
                 asked.position(),
-                new FetchAnswer(Errors.NONE, HIGH_WATERMARK, 0, null, 0),
+                new FetchAnswer(Errors.NONE, highWatermark, 0, null, 0),
                 ByteBuffer.allocate(bytes)));
         pace.passed(List.of(asked), answers, nowMs);
         pieces.answered(answers);
