@@ -12,14 +12,15 @@ import org.jspecify.annotations.Nullable;
  * One round of replication from one leader: passes the leader's responses to the shard, which replies with the next
  * fetch positions.
  *
- * <p>The reply is sent when all fetched records are durable here, so its positions can be reported as durable. Only one
- * turn for each leader may be in flight.
+ * <p>The reply is sent when all fetched records are written. It also waits for their sync, unless the turn is pipelined
+ * or an earlier sync is still to be reported. Only one turn for each leader may be in flight.
  *
  * @param leaderId the node that leads the partitions
  * @param answers the responses to positions of earlier replies; empty in the first turn
  * @param unanswered how to treat the earlier positions that got no response
+ * @param pipelined true if the next fetch should overlap with the sync of these records
  */
-public record FollowerTurn(int leaderId, List<Answer> answers, CopySession.Unanswered unanswered)
+public record FollowerTurn(int leaderId, List<Answer> answers, CopySession.Unanswered unanswered, boolean pipelined)
         implements LogRequest<FollowerTurn.Reply> {
 
     /**
@@ -40,6 +41,8 @@ public record FollowerTurn(int leaderId, List<Answer> answers, CopySession.Unans
     /**
      * @param highWatermark the high watermark known to this node
      * @param mending true if the log was corrupt and is being copied again, which has low priority
+     * @param owesSync true if the leader waits for a higher synced offset, so that the fetch must not wait there
      */
-    public record Position(PartitionKey partition, FetchPosition position, long highWatermark, boolean mending) {}
+    public record Position(
+            PartitionKey partition, FetchPosition position, long highWatermark, boolean mending, boolean owesSync) {}
 }

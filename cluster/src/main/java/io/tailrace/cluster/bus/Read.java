@@ -53,7 +53,7 @@ public record Read(
      */
     public record Follower(int nodeId, long brokerEpoch, @Nullable FetchNumber fetch) {
 
-        /** The maximum bytes of one partition in a response, so that no partition starves the others. */
+        /** The maximum bytes of one partition among many in a response, so that it does not starve the others. */
         public static final int MAX_PARTITION_BYTES = 1 << 20;
     }
 

@@ -9,8 +9,7 @@ package io.tailrace.cluster.replication;
  * @param fetchOffset where the follower's log ends
  * @param lastFetchedEpoch the epoch of the last record that the follower has, or -1 (KIP-595)
  * @param logStartOffset where the follower's log starts (KIP-107)
- * @param syncedOffset the end of what is durable on the follower; below {@code fetchOffset} only if the follower is
- *     late
+ * @param syncedOffset the end of the durable records on the follower; at most {@code fetchOffset}
  */
 public record FetchPosition(
         int leaderEpoch, long fetchOffset, int lastFetchedEpoch, long logStartOffset, long syncedOffset) {

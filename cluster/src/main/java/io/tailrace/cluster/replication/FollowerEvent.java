@@ -40,4 +40,7 @@ public sealed interface FollowerEvent {
 
     /** The log's durable end offset has advanced. */
     record Synced() implements FollowerEvent {}
+
+    /** The next fetch must not wait for the running sync. All fetched batches must have been written. */
+    record Pipelined() implements FollowerEvent {}
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * of the leader's records. A fetch at the leader's end proves that until the leader's next write. A fetch at the end
  * that the leader had during the previous fetch proves it for the time of that fetch. So a follower that keeps pace
  * with the producers stays in sync although it never reaches the end, and an idle follower need not fetch to stay in
- * sync.
+ * sync. A follower that has reported no sync of its written records for too long is never caught up.
  */
 final class FollowerProgress {
 
@@ -34,6 +34,9 @@ final class FollowerProgress {
 
     /** True if the follower has reached the leader's end, and the leader has written nothing since. */
     private boolean atEnd;
+
+    /** The time since which the follower has had unsynced records without reporting a sync, or {@link #NEVER}. */
+    private long unsyncedSinceMs = NEVER;
 
     /** The session that keeps the follower's position, or null. */
     private @Nullable FollowerSession<?> session;
@@ -65,7 +68,7 @@ final class FollowerProgress {
     }
 
     /** Records a fetch. A fetch from a later start of the node resets the progress; one from an earlier start is stale. */
-    void fetched(LeaderEvent.FollowerFetched<?> fetch, long nowMs) {
+    void fetched(LeaderEvent.FollowerFetched<?> fetch, boolean isLate, long nowMs) {
         if (fetch.brokerEpoch() < brokerEpoch) {
             return;
         }
@@ -94,6 +97,11 @@ final class FollowerProgress {
             markMs = nowMs;
         }
         endOffset = Math.max(endOffset, fetchOffset); // fetches may arrive out of order
+        if (isLate || Math.max(syncedOffset, fetch.syncedOffset()) >= endOffset) {
+            unsyncedSinceMs = NEVER;
+        } else if (unsyncedSinceMs == NEVER || fetch.syncedOffset() > syncedOffset) {
+            unsyncedSinceMs = nowMs;
+        }
         syncedOffset = Math.max(syncedOffset, fetch.syncedOffset());
         logStartOffset = Math.max(logStartOffset, fetch.logStartOffset());
         leaderEndAtLastFetch = leaderEndOffset;
@@ -115,7 +123,12 @@ final class FollowerProgress {
 
     /** Returns true if the follower has all records, or had them at most {@code lagMs} ago. */
     boolean isCaughtUp(long leaderEndOffset, long nowMs, long lagMs) {
-        return atEnd || endOffset >= leaderEndOffset || nowMs - lastCaughtUpMs <= lagMs;
+        return !isSyncOverdue(nowMs, lagMs)
+                && (atEnd || endOffset >= leaderEndOffset || nowMs - lastCaughtUpMs <= lagMs);
+    }
+
+    private boolean isSyncOverdue(long nowMs, long lagMs) {
+        return unsyncedSinceMs != NEVER && nowMs - unsyncedSinceMs > lagMs;
     }
 
     /**
@@ -129,6 +142,9 @@ final class FollowerProgress {
     String describeLag(long leaderEndOffset, long nowMs, long lagMs) {
         if (lastFetchMs == NEVER) {
             return "it has not fetched from this leader";
+        }
+        if (isSyncOverdue(nowMs, lagMs)) {
+            return "it has reported no sync for " + (nowMs - unsyncedSinceMs) + " ms";
         }
         return nowMs - lastFetchMs > lagMs / 2
                 ? "it has not fetched for " + (nowMs - lastFetchMs) + " ms"

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * history leaves the follower's, and the follower drops what is beyond (KIP-101, KIP-279, KIP-595). It never truncates
  * for another reason: not to the high watermark, not at start.
  *
- * <p><b>The fetch offset</b> is the end of this replica's durable records, and the leader counts it towards the high
- * watermark. So the next fetch waits until all written records are synced. A <em>late</em> follower does not wait for
- * that. Its position has a second offset, the end of what is synced, and the leader decides which one counts.
+ * <p><b>A position has two offsets</b>: the end of the log, where the next records belong, and the end of the durable
+ * records, which the leader counts towards the high watermark. The next fetch waits until both are equal, unless the host
+ * pipelines it ({@link FollowerWindow}). A <em>late</em> follower never waits, and the leader decides which offset counts.
  *
  * <p><b>Divergence goes first.</b> The rest of a response that reports divergence is ignored: its high watermark belongs to
  * records that this replica does not have (KAFKA-14704). After truncating, the follower fetches again until the histories meet;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <table>
  * <caption>States</caption>
  * <tr><td>idle</td><td>no leader; entered at the start and by {@code Unfollowed}; left by {@code Followed}</td></tr>
- * <tr><td>syncing</td><td>something written is not durable; left by {@code Synced} when all is</td></tr>
+ * <tr><td>syncing</td><td>something written is not durable; left by {@code Synced} when all is, or by {@code Pipelined}</td></tr>
  * <tr><td>ready</td><td>{@link #position} may be sent, once any backoff has ended</td></tr>
  * <tr><td>asked</td><td>a fetch is in flight; left by its response or its failure</td></tr>
  * </table>
@@ -58,6 +58,9 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
     private boolean late;
     private long readyAtMs;
     private @Nullable FetchPosition asked;
+
+    /** The durable end offset in the last position that was sent. */
+    private long reportedSyncedOffset = Long.MAX_VALUE;
 
     /** The leader's offsets from the last response. They are applied once its records are in the log. */
     private long leaderHighWatermark = -1;
@@ -105,6 +108,16 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         return state == State.SYNCING;
     }
 
+    /** Returns true if the leader waits for records that are written here, but not durable yet. */
+    public boolean owesSync() {
+        return isFollowing() && !late && hasUnsynced();
+    }
+
+    /** Returns true if a position could now report records that have become durable since the last one. */
+    public boolean hasUnreportedSync(long nowMs) {
+        return !late && nowMs >= readyAtMs && log.durableEndOffset() > reportedSyncedOffset;
+    }
+
     /** Returns true if fetches do not wait for syncs, so that the host may defer them. */
     public boolean isLate() {
         return late;
@@ -125,9 +138,8 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         if (state != State.READY || nowMs < readyAtMs) {
             return Optional.empty();
         }
-        long synced = log.durableEndOffset();
         return Optional.of(new FetchPosition(
-                leaderEpoch, late ? log.logEndOffset() : synced, log.latestEpoch(), log.logStartOffset(), synced));
+                leaderEpoch, log.logEndOffset(), log.latestEpoch(), log.logStartOffset(), log.durableEndOffset()));
     }
 
     /**
@@ -163,6 +175,12 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
             case FollowerEvent.Written written -> onWritten();
             case FollowerEvent.AppendRefused refused -> pause(nowMs);
             case FollowerEvent.Synced synced -> state == State.SYNCING ? settle() : List.of();
+            case FollowerEvent.Pipelined pipelined -> {
+                if (state == State.SYNCING) {
+                    state = State.READY;
+                }
+                yield List.of();
+            }
         };
     }
 
@@ -181,6 +199,7 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         }
         leaderId = followed.leaderId();
         leaderEpoch = followed.leaderEpoch();
+        reportedSyncedOffset = Long.MAX_VALUE;
         asked = null;
         readyAtMs = nowMs;
         state = State.SYNCING;
@@ -206,6 +225,7 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
     private List<FollowerEffect> onAsked(FetchPosition position) {
         if (state == State.READY && position.leaderEpoch() == leaderEpoch) {
             asked = position;
+            reportedSyncedOffset = position.syncedOffset();
             state = State.ASKED;
         }
         return List.of();

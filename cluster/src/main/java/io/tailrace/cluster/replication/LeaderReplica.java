@@ -157,6 +157,11 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         return inSync.mayHold(node);
     }
 
+    /** Returns true if acknowledgements do not wait for the node's syncs. */
+    boolean isLate(int node) {
+        return inSync.isSurelyLate(node) && replicas.wantedLate().contains(node);
+    }
+
     /** Describes how far a follower is behind, for the log. */
     public String describeLag(int followerId, long logEndOffset, long nowMs) {
         FollowerProgress follower = followers.get(followerId);
@@ -298,7 +303,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         if (!leading || follower == null || fetched.leaderEpoch() != leaderEpoch()) {
             return List.of();
         }
-        follower.fetched(fetched, nowMs);
+        follower.fetched(fetched, isLate(fetched.nodeId()), nowMs);
         List<LeaderEffect<T>> effects = new ArrayList<>();
         if (mayJoin(fetched.nodeId(), follower)) {
             inSync.proposeWith(fetched.nodeId());
@@ -495,7 +500,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         for (Map.Entry<Integer, FollowerProgress> entry : followers.entrySet()) {
             FollowerProgress follower = entry.getValue();
             int node = entry.getKey();
-            if (inSync.isSurelyLate(node) && replicas.wantedLate().contains(node)) {
+            if (isLate(node)) {
                 committed = Math.min(committed, follower.endOffset());
             } else if (inSync.mayHold(node) || isAboutToJoin(node, follower, nowMs)) {
                 committed = Math.min(committed, follower.syncedOffset());

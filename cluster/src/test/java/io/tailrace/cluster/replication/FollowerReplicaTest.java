@@ -63,6 +63,27 @@ class FollowerReplicaTest {
     }
 
     @Test
+    void aPipelinedFetchReportsBothOffsetsAndTheNextOneReportsTheSync() {
+        log.has(4, 0, 10);
+        log.durable = 8;
+        follow();
+
+        step(new FollowerEvent.Pipelined());
+        assertThat(follower.position(nowMs)).contains(new FetchPosition(EPOCH, 10, 4, 0, 8));
+        assertThat(follower.owesSync()).isTrue();
+
+        assertThat(answer(nothing(0))).containsExactly(new Sync());
+        assertThat(follower.position(nowMs)).isEmpty();
+        assertThat(follower.hasUnreportedSync(nowMs)).isFalse();
+
+        log.durable = 10;
+        step(new Synced());
+        assertThat(follower.hasUnreportedSync(nowMs)).isTrue();
+        assertThat(ask()).isEqualTo(new FetchPosition(EPOCH, 10, 4, 0, 10));
+        assertThat(follower.hasUnreportedSync(nowMs)).isFalse();
+    }
+
+    @Test
     void aLateFollowerAsksBeforeItsSyncAndReportsBothOffsets() {
         log.has(4, 0, 10);
         log.durable = 8;

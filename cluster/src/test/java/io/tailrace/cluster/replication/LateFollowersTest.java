@@ -85,6 +85,24 @@ class LateFollowersTest {
         assertThat(proposed(fetch(3, 10, 10))).hasSize(1);
     }
 
+    @Test
+    void aFollowerThatHasAllRecordsButNeverSyncsThemLeavesUnlessItIsLate() {
+        elect(replicas(0, ALL, 1, THIRD, THIRD));
+        fetch(2, 10, 4);
+        fetch(3, 10, 4);
+
+        assertThat(leader.step(new LeaderEvent.Ticked<>(10), 30_000)).isEmpty();
+        List<LeaderEffect.InSyncReplica> remaining =
+                List.of(new LeaderEffect.InSyncReplica(1, 7), new LeaderEffect.InSyncReplica(3, 7));
+        assertThat(leader.step(new LeaderEvent.Ticked<>(10), 30_001))
+                .containsExactly(new AlterIsr<>(0, 0, remaining, THIRD));
+        assertThat(leader.describeLag(2, 10, 30_001)).isEqualTo("it has reported no sync for 30001 ms");
+
+        ReplicaSet without = new ReplicaSet(0, 1, ALL, List.of(1, 3), 1, Map.of(1, 7L, 2, 7L, 3, 7L), THIRD, THIRD);
+        leader.step(new LeaderEvent.ReplicasChanged<>(without), 30_002);
+        assertThat(leader.highWatermark()).isEqualTo(10);
+    }
+
     private static ReplicaSet replicas(
             int partitionEpoch, List<Integer> isr, int minInSync, List<Integer> late, List<Integer> wanted) {
         // Node 2 is out of sync only when it is fenced.

@@ -11,6 +11,8 @@ import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
 import org.awaitility.Awaitility;
@@ -82,6 +84,28 @@ class BackPressureTest {
         wire.join(2);
         assertThat(await(leader.send(key, 600_000)).results().getFirst().baseOffset())
                 .isEqualTo(1);
+    }
+
+    @Test
+    void aFollowerCopiesDuringItsSyncButOnlySyncedRecordsAreCommitted() {
+        PartitionKey key = PartitionKey.of(controller.createTopic("overlapped", List.of(1, 2), 2), 0);
+        assertThat(append(key, 0)).isEqualTo(Errors.NONE);
+        CompletableFuture<Void> diskResumes = new CompletableFuture<>();
+        follower.disk().onSync(diskResumes::join);
+        AtomicBoolean isSecondSent = new AtomicBoolean();
+        wire.beforeFetch(fetch ->
+                fetch.parts().stream().anyMatch(it -> it.position().fetchOffset() == 2) && !isSecondSent.getAndSet(true)
+                        ? leader.send(key, 1_000)
+                        : Future.succeededFuture());
+        try {
+            await(leader.send(key, 300_000));
+
+            Conditions.eventually(() -> follower.described(key).orElseThrow().logEndOffset() == 3);
+            assertThat(leader.described(key).orElseThrow().highWatermark()).isEqualTo(1);
+        } finally {
+            diskResumes.complete(null);
+        }
+        Conditions.eventually(() -> leader.described(key).orElseThrow().highWatermark() == 3);
     }
 
     @ParameterizedTest

@@ -26,9 +26,16 @@ final class FailingDisk implements Disk {
 
     private volatile Consumer<Access> reads = access -> {};
 
+    private volatile Runnable syncs = () -> {};
+
     /** Calls the listener before each access, on the thread that makes it. */
     void onRead(Consumer<Access> listener) {
         reads = listener;
+    }
+
+    /** Calls the listener before each sync of a file, on the thread that makes it. */
+    void onSync(Runnable listener) {
+        syncs = listener;
     }
 
     void failBelow(Path directory) {
@@ -97,6 +104,7 @@ final class FailingDisk implements Disk {
                 if (file.startsWith(unsynced)) {
                     throw new StorageException(StorageException.Kind.IO, "the disk of " + file + " does not sync");
                 }
+                syncs.run();
                 opened.sync();
             }
 

@@ -33,6 +33,7 @@ final class TestWire {
     private final Set<Integer> withoutSessions = ConcurrentHashMap.newKeySet();
     private final LongAdder bytes = new LongAdder();
     private volatile boolean idle;
+    private volatile Function<ReplicaMessage.Fetch, Future<?>> gate = fetch -> Future.succeededFuture();
 
     /** The node is of a release that knows no sessions. */
     void older(int node) {
@@ -66,6 +67,11 @@ final class TestWire {
                 request.parts());
     }
 
+    /** Holds each fetch back until the future that {@code gate} returns for it has completed. */
+    void beforeFetch(Function<ReplicaMessage.Fetch, Future<?>> gate) {
+        this.gate = gate;
+    }
+
     void cutOff(int node) {
         cutOff.add(node);
     }
@@ -83,22 +89,24 @@ final class TestWire {
                 Server server = servers.get(leaderId);
                 boolean isReached = server != null && isOpen(leaderId);
                 if (isReached) {
-                    server.context.runOnContext(arrived -> server.fetches
-                            .apply(arriving(node, leaderId, request))
-                            .onSuccess(fetched -> {
-                                bytes.add(ReplicaCodec.sizeBytes(request) + ReplicaCodec.sizeBytes(fetched.fetched()));
-                                idle = request.parts().isEmpty()
-                                        && fetched.fetched().results().isEmpty();
-                                Answer arriving = lent(fetched.fetched());
-                                fetched.release().run();
-                                asker.runOnContext(back -> {
-                                    if (isOpen(leaderId)) {
-                                        answer.tryComplete(arriving);
-                                    } else {
-                                        answer.tryFail("cut off");
-                                    }
-                                });
-                            }));
+                    gate.apply(request)
+                            .onComplete(opened -> server.context.runOnContext(arrived -> server.fetches
+                                    .apply(arriving(node, leaderId, request))
+                                    .onSuccess(fetched -> {
+                                        bytes.add(ReplicaCodec.sizeBytes(request)
+                                                + ReplicaCodec.sizeBytes(fetched.fetched()));
+                                        idle = request.parts().isEmpty()
+                                                && fetched.fetched().results().isEmpty();
+                                        Answer arriving = lent(fetched.fetched());
+                                        fetched.release().run();
+                                        asker.runOnContext(back -> {
+                                            if (isOpen(leaderId)) {
+                                                answer.tryComplete(arriving);
+                                            } else {
+                                                answer.tryFail("cut off");
+                                            }
+                                        });
+                                    })));
                 }
                 return answer.future()
                         .timeout(isReached ? timeoutMs : Math.min(timeoutMs, SILENCE_MS), TimeUnit.MILLISECONDS);

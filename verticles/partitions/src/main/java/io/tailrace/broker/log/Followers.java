@@ -10,6 +10,7 @@ import io.tailrace.cluster.replication.FetchPosition;
 import io.tailrace.cluster.replication.FollowerEffect;
 import io.tailrace.cluster.replication.FollowerEvent;
 import io.tailrace.cluster.replication.FollowerReplica;
+import io.tailrace.cluster.replication.FollowerWindow;
 import io.tailrace.log.AppendOrigin;
 import io.tailrace.log.AppendResult;
 import io.tailrace.log.ShardLog;
@@ -28,7 +29,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the {@link FollowerReplica} of each partition that a shard follows. It applies the leader's responses to the
- * logs, and returns the next fetch positions when all records are durable. A late follower waits only for the write.
+ * logs, and returns the next fetch positions as {@link FollowerTurn} describes. A late follower waits only for the write.
  *
  * <p>Copied batches share the write and the sync of the turn's other batches, so copying costs no sync of its own.
  */
@@ -38,12 +39,13 @@ final class Followers {
 
     private static final ByteBuffer NO_RECORDS = ByteBuffer.allocate(0);
 
-    private record Waiting(Call<?> call, int leaderId) {}
+    private record Waiting(Call<?> call, int leaderId, boolean pipelined) {}
 
     private final Replies replies;
     private final TouchedPartitions touched;
     private final ParkedReads reads;
     private final FollowerPages pages;
+    private final FollowerWindow window;
     private final List<Waiting> waiting = new ArrayList<>();
     private final Map<Integer, FollowedPartitions> byLeader = new HashMap<>();
 
@@ -56,7 +58,9 @@ final class Followers {
     /** The records of the response that is being applied. */
     private ByteBuffer records = NO_RECORDS;
 
-    Followers(Replies replies, TouchedPartitions touched, ParkedReads reads, FollowerPages pages) {
+    Followers(
+            Replies replies, TouchedPartitions touched, ParkedReads reads, FollowerPages pages, FollowerWindow window) {
+        this.window = window;
         this.replies = replies;
         this.touched = touched;
         this.reads = reads;
@@ -82,7 +86,7 @@ final class Followers {
             boolean isFailure = turn.unanswered() == CopySession.Unanswered.FAILED;
             partitions.all().forEach(it -> sendAgain(it, turn.leaderId(), isFailure, nowMs));
         }
-        waiting.add(new Waiting(call, turn.leaderId()));
+        waiting.add(new Waiting(call, turn.leaderId(), turn.pipelined()));
     }
 
     private void sendAgain(HostedPartition partition, int leaderId, boolean isFailure, long nowMs) {
@@ -100,6 +104,7 @@ final class Followers {
         FollowerReplica follower = partition.follower();
         if (!partition.log().isOnline()) {
             FollowedPartitions.place(partition, null, false);
+            window.forget(follower);
             return;
         }
         try {
@@ -128,6 +133,9 @@ final class Followers {
                     partition, follower.isFollowing() ? copies(follower.leaderId()) : null, follower.isAsking());
             if (!follower.isFollowing()) {
                 refusals.remove(partition.key());
+            }
+            if (!partition.log().isOnline() || !(partition.isCopying() || follower.owesSync())) {
+                window.forget(follower);
             }
         }
     }
@@ -167,6 +175,7 @@ final class Followers {
                 partition.copying(true);
                 partition.copied(bytes);
                 touched.add(partition, bytes);
+                window.appended(partition.follower(), appended.baseOffset(), appended.endOffset(), bytes, nowMs);
                 if (!refusals.isEmpty() && refusals.remove(partition.key()) != null) {
                     LOG.info("{}: copying again", partition.log().topicPartition());
                 }
@@ -195,6 +204,7 @@ final class Followers {
     /** Call this when the durable end may have advanced. */
     void synced(HostedPartition partition, long nowMs) {
         if (partition.follower().isFollowing()) {
+            window.synced(partition.follower(), partition.log().durableEndOffset(), nowMs);
             step(partition, new FollowerEvent.Synced(), nowMs);
         }
     }
@@ -207,18 +217,36 @@ final class Followers {
         }
     }
 
-    /** Replies to the fetchers whose records are all durable. */
+    /** Replies to the fetchers that may send their next fetch. Call this after the turn's batches are written. */
     void answer(HostedPartitions partitions, long nowMs) {
         for (Iterator<Waiting> all = waiting.iterator(); all.hasNext(); ) {
             Waiting turn = all.next();
             FollowedPartitions copies = copies(turn.leaderId);
-            if (copies.unsent().stream().noneMatch(Followers::isBusy)) {
+            if (mayFetch(turn, copies, nowMs)) {
                 all.remove();
                 // The fetcher must ask again for partitions whose log could not be opened yet.
                 long retryAtMs = partitions.unopened().isEmpty() ? Long.MAX_VALUE : nowMs + Housekeeping.CLEAN_UP_MS;
                 replies.reply(turn.call, reply(partitions.shardLog(), copies, retryAtMs, nowMs));
             }
         }
+    }
+
+    /** A sync covers all earlier writes, so the fetch that reports one adds at most one response to a full window. */
+    private boolean mayFetch(Waiting turn, FollowedPartitions copies, long nowMs) {
+        return (turn.pipelined && window.hasRoom())
+                || copies.unsent().stream().noneMatch(Followers::isBusy)
+                || copies.unsent().stream().anyMatch(it -> hasUnreportedSync(it, nowMs));
+    }
+
+    /** Returns true if a fetcher will bring more records during the next sync, which therefore needs its own thread. */
+    boolean isPipelining() {
+        return waiting.stream().anyMatch(Waiting::pipelined);
+    }
+
+    private static boolean hasUnreportedSync(HostedPartition partition, long nowMs) {
+        return partition.log().isOnline()
+                && partition.follower().hasUnreportedSync(nowMs)
+                && partition.log().hasRoomForCopies(nowMs);
     }
 
     private static boolean isBusy(HostedPartition partition) {
@@ -238,10 +266,17 @@ final class Followers {
                 continue;
             }
             shardLog.makeRoom(place++);
+            if (isBusy(partition) && !partition.isCopying()) {
+                step(partition, new FollowerEvent.Pipelined(), nowMs);
+            }
             FetchPosition position = position(partition, nowMs);
             if (position != null) {
                 positions.add(new FollowerTurn.Position(
-                        partition.key(), position, partition.leader().highWatermark(), partition.isMending()));
+                        partition.key(),
+                        position,
+                        partition.leader().highWatermark(),
+                        partition.isMending(),
+                        partition.follower().owesSync()));
                 step(partition, new FollowerEvent.Asked(position), nowMs);
             } else if (partition.log().isOnline()) {
                 retryAtMs = Math.min(retryAtMs, partition.follower().readyAtMs());

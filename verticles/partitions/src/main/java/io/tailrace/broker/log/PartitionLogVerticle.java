@@ -23,6 +23,7 @@ import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReleaseRead;
 import io.tailrace.cluster.bus.TakeInCleaned;
 import io.tailrace.cluster.config.TopicConfigs;
+import io.tailrace.cluster.replication.FollowerWindow;
 import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.LogConfig;
 import io.tailrace.log.ShardLog;
@@ -143,7 +144,7 @@ public final class PartitionLogVerticle extends VerticleBase {
         reads = new Reads(replies, leaders, parked, reader, windows, rules.followersServe());
         failures = new FailureReports(context, ports.controller(), rules.nodeId());
         FollowerPages pages = new FollowerPages(LinuxCalls::releasePages, rules.followersServe());
-        followers = new Followers(replies, touched, parked, pages);
+        followers = new Followers(replies, touched, parked, pages, new FollowerWindow(rules.nodeId()));
         partitions = new HostedPartitions(shard, rules, ports, shardLog, leaders, followers, parked);
         backPressure = new BackPressure(windows, leaders, partitions, ports.meters());
         cleanables = new Cleanables(partitions);
@@ -286,7 +287,7 @@ public final class PartitionLogVerticle extends VerticleBase {
         // 1. Stage the waiting appends that have room, write all batches and start their sync. Step 2 needs them in the
         // files.
         backPressure.drain(nowMs);
-        commit.endTurn(queue.isEmpty() && backPressure.isEmpty(), nowMs, this::afterSync);
+        commit.endTurn(queue.isEmpty() && backPressure.isEmpty() && !followers.isPipelining(), nowMs, this::afterSync);
 
         // 2. Decide all replies that the write or the last sync has made possible.
         parked.endTurn();

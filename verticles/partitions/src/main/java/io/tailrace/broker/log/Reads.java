@@ -77,6 +77,7 @@ final class Reads {
         ReadVerdict[] verdicts = new ReadVerdict[count];
         int left = 0;
         boolean urgent = false;
+        boolean hasUnsynced = false;
         long availableBytes = 0;
         for (int i = 0; i < count; i++) {
             partitions.shardLog().makeRoom(i);
@@ -95,6 +96,7 @@ final class Reads {
                         continue;
                     }
                     urgent |= isNewsTo(request.follower(), partition, part);
+                    hasUnsynced |= part.syncedOffset() < part.fetchOffset();
                 }
                 availableBytes += urgent ? 0 : reader.availableBytes(partition, part, request.isolation());
             }
@@ -106,7 +108,7 @@ final class Reads {
         }
         Read read = session == null ? request : request.of(parts);
         @Nullable HostedPartition[] remaining = left == count ? hosted : Arrays.copyOf(hosted, left);
-        if (request.follower() != null && !urgent && availableBytes == 0) {
+        if (request.follower() != null && !urgent && !hasUnsynced && availableBytes == 0) {
             windows.idle(request.follower().nodeId());
         }
         if (urgent) {

@@ -3,6 +3,7 @@ package io.tailrace.broker.replication;
 
 import io.tailrace.cluster.bus.FollowerTurn;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
@@ -76,6 +77,13 @@ final class CopyPace {
 
     long pieceBytes() {
         return pieceBytes;
+    }
+
+    /** Returns the size limit of a response. It keeps the leader from giving a throttled partition more than its usual share. */
+    int maxResponseBytes(List<FollowerTurn.Position> positions) {
+        boolean isLimited = positions.stream().anyMatch(it -> it.mending() || isThrottled(it.partition()));
+        long shares = (long) positions.size() * Read.Follower.MAX_PARTITION_BYTES;
+        return (int) Math.min(ReplicaServerVerticle.MAX_BYTES, isLimited ? shares : Long.MAX_VALUE);
     }
 
     /** Returns the time from which {@link #holdsBack} is false for all partitions, which may be {@code nowMs}. */

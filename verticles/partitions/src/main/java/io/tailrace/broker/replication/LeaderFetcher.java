@@ -7,6 +7,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.ReplicaMessage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.replication.CopySession;
+import io.tailrace.cluster.replication.FollowerWindow;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.ByteBuffer;
@@ -18,12 +19,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies all partitions that this node follows at one leader, in rounds. The shards return their positions when the
- * last records are on disk. One fetch carries all positions, and the response goes back to the shards. A position is
- * not repeated until it has a response ({@link CopySession}), so an idle pair of nodes exchanges empty messages.
+ * Copies all partitions that this node follows at one leader, in rounds. One fetch carries the shards' positions, and the
+ * response goes back to the shards. A position is not repeated until it has a response ({@link CopySession}), so an idle
+ * pair of nodes exchanges empty messages.
  *
- * <p>At most one fetch is in flight, so a slow disk here slows the leader's responses. At most one response is in
- * memory, until all shards are done with it.
+ * <p>After a small response, the shards return their positions when its records are synced. After a large one they do so
+ * when the records are written, as long as their {@link FollowerWindow} has room. At most one fetch is in flight, and at
+ * most one response is in memory.
  *
  * <p>Without positions the fetcher sleeps, until a partition's backoff ends or {@link #nudge} is called.
  */
@@ -123,12 +125,16 @@ final class LeaderFetcher {
         for (int shard = 0; shard < shardCount; shard++) {
             byShard.add(new ArrayList<>());
         }
-        answers.forEach(
-                answer -> byShard.get(ports.bus().shardOf(answer.partition())).add(answer));
+        long bytes = 0;
+        for (FollowerTurn.Answer answer : answers) {
+            byShard.get(ports.bus().shardOf(answer.partition())).add(answer);
+            bytes += answer.records().remaining();
+        }
+        boolean pipelined = bytes >= FollowerWindow.MIN_PIPELINED_BYTES;
         List<Future<FollowerTurn.Reply>> turns = new ArrayList<>();
         for (int shard = 0; shard < shardCount; shard++) {
             turns.add(ports.bus()
-                    .ask(shard, new FollowerTurn(leaderId, byShard.get(shard), unanswered))
+                    .ask(shard, new FollowerTurn(leaderId, byShard.get(shard), unanswered, pipelined))
                     .otherwise(lost -> new FollowerTurn.Reply(List.of(), System.currentTimeMillis() + MAX_WAIT_MS, 0)));
         }
         // A shard replies when it has written its records, or has rejected them.
@@ -209,12 +215,12 @@ final class LeaderFetcher {
         // After a nudge during the round, a shard may have positions that this fetch lacks.
         long untilRetryMs = nudged ? 1 : Math.max(1, retryAtMs - System.currentTimeMillis());
         nudged = false;
-        int waitMs = (int) Math.min(positions.isEmpty() ? quietWaitMs() : waitMs(positions.size()), untilRetryMs);
+        int waitMs = (int) Math.min(waitMs(positions), untilRetryMs);
         ReplicaMessage.Fetch request = new ReplicaMessage.Fetch(
                 ports.nodeId(),
                 ports.brokerEpoch(),
                 waitMs,
-                pieces.isUnderWay() ? pieces.maxBytes() : ReplicaServerVerticle.MAX_BYTES,
+                pieces.isUnderWay() ? pieces.maxBytes() : pace.maxResponseBytes(positions),
                 session.next(System.currentTimeMillis()),
                 positions.stream()
                         .map(it -> new ReplicaMessage.Part(
@@ -244,8 +250,14 @@ final class LeaderFetcher {
         });
     }
 
-    private long waitMs(int positions) {
-        long maxWaitMs = idle ? Math.max(IDLE_WAIT_MS, positions / PARTITIONS_PER_MS) : MAX_WAIT_MS;
+    private long waitMs(List<FollowerTurn.Position> positions) {
+        if (positions.isEmpty()) {
+            return quietWaitMs();
+        }
+        if (positions.stream().anyMatch(FollowerTurn.Position::owesSync)) {
+            return 0; // only the next fetch can report the sync, and producers wait for that
+        }
+        long maxWaitMs = idle ? Math.max(IDLE_WAIT_MS, positions.size() / PARTITIONS_PER_MS) : MAX_WAIT_MS;
         return Math.max(1, Math.min(maxWaitMs, ports.replicaLagMaxMs() / 4));
     }
 

@@ -106,9 +106,10 @@ public final class ReplicaServerVerticle extends VerticleBase {
                 Math.min(fetch.maxBytes(), MAX_BYTES),
                 fetch.parts().size(),
                 new Read.Follower(fetch.followerId(), fetch.brokerEpoch(), fetch.number()));
+        int partBytes = maxPartitionBytes(fetch);
         for (int i = 0; i < fetch.parts().size(); i++) {
             boolean heldBack = throttled.length > 0 && throttled[i] && openAtMs > nowMs;
-            ask(exchange, i, fetch.parts().get(i), heldBack, image);
+            ask(exchange, i, fetch.parts().get(i), heldBack ? Read.Part.HELD_BACK : partBytes, image);
         }
         FetchExchange before = waiting.put(fetch.followerId(), exchange);
         if (before != null) {
@@ -120,6 +121,16 @@ public final class ReplicaServerVerticle extends VerticleBase {
         });
         pending.await(exchange.settled());
         return answered;
+    }
+
+    /**
+     * Lets a few busy partitions fill the response, which is all that the follower gets in one round trip. A throttle keeps the
+     * small limit, because it pauses for as long as the last response took at its rate.
+     */
+    private int maxPartitionBytes(ReplicaMessage.Fetch fetch) {
+        int share = Math.min(fetch.maxBytes(), MAX_BYTES)
+                / Math.max(1, fetch.parts().size());
+        return Math.max(Read.Follower.MAX_PARTITION_BYTES, throttle.isLimited() ? 0 : share);
     }
 
     @Override
@@ -164,7 +175,7 @@ public final class ReplicaServerVerticle extends VerticleBase {
     }
 
     private static void ask(
-            FetchExchange exchange, int index, ReplicaMessage.Part part, boolean heldBack, ClusterImage image) {
+            FetchExchange exchange, int index, ReplicaMessage.Part part, int maxBytes, ClusterImage image) {
         Optional<TopicImage> topic = image.topic(part.topicId());
         if (topic.isEmpty()) {
             exchange.refuse(index, Errors.UNKNOWN_TOPIC_ID);
@@ -175,7 +186,7 @@ public final class ReplicaServerVerticle extends VerticleBase {
                 new Read.Part(
                         PartitionKey.of(topic.get(), part.partition()),
                         part.position().fetchOffset(),
-                        heldBack ? Read.Part.HELD_BACK : Read.Follower.MAX_PARTITION_BYTES,
+                        maxBytes,
                         part.position().leaderEpoch(),
                         part.position().lastFetchedEpoch(),
                         part.position().logStartOffset(),

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.replication;
+
+/**
+ * Limits the bytes that a shard has copied and not synced yet. While there is room, the follower fetches the next records
+ * during the sync of the last ones (docs/decisions/0062).
+ *
+ * <p>The limit is the amount that the disk syncs in {@value #TARGET_DELAY_MS} ms. So a slow disk gets one response at a time,
+ * and producers never wait behind a large backlog of copies.
+ */
+public final class FollowerWindow {
+
+    /** A smaller response is synced before the next fetch, because a further exchange would cost more than it gains. */
+    public static final int MIN_PIPELINED_BYTES = 256 << 10;
+
+    private static final long TARGET_DELAY_MS = 100;
+
+    private final ReplicaWindow unsynced;
+
+    public FollowerWindow(int nodeId) {
+        unsynced = new ReplicaWindow(nodeId, TARGET_DELAY_MS);
+    }
+
+    public void appended(FollowerReplica partition, long baseOffset, long endOffset, int bytes, long nowMs) {
+        unsynced.appended(partition, baseOffset, endOffset, bytes, nowMs);
+    }
+
+    public void synced(FollowerReplica partition, long durableEndOffset, long nowMs) {
+        unsynced.confirmed(partition, durableEndOffset, nowMs);
+    }
+
+    /** Stops counting a partition's bytes, because no sync is owed for them any more. */
+    public void forget(FollowerReplica partition) {
+        unsynced.forget(partition);
+    }
+
+    public boolean hasRoom() {
+        return unsynced.usage() < 1;
+    }
+}
