@@ -19,9 +19,6 @@ import java.util.List;
 /** Adds the unsynced files of one log to a {@link SyncTicket}, and advances the log's durable end after the sync. */
 final class LogTickets {
 
-    /** The flush policy of a log that defers its syncs. */
-    private static final LogConfig.FlushConfig DEFERRED = new LogConfig.FlushConfig(Long.MAX_VALUE, 100);
-
     private final LogState state;
     private final ShardState shard;
     private final LogDirectory logDir;
@@ -33,7 +30,6 @@ final class LogTickets {
     private List<EpochStart> pendingEpochs;
 
     private long journalFloor;
-    private boolean defers;
 
     /** @param known the log's entry in the last checkpoint */
     LogTickets(LogState state, LogCheckpoint known) {
@@ -73,24 +69,6 @@ final class LogTickets {
         pendingEpochs = List.copyOf(epochs.entries());
     }
 
-    /** See {@link PartitionLog#deferSyncs}. */
-    void defer(boolean now) {
-        if (defers && !now && state.log().durableEndOffset() < state.logEndOffset()) {
-            syncs.filesChanged(); // even while a ticket is in flight, because the caller waits only for later tickets
-            shard.unsynced().add(state.log());
-        }
-        defers = now;
-    }
-
-    /**
-     * Returns the effective flush policy. A log with new journal entries cannot defer syncs, because the journal's sync
-     * marks the whole log as durable.
-     */
-    private LogConfig.FlushConfig flush() {
-        LogConfig.FlushConfig flush = state.config().flush();
-        return defers && flush.syncsEveryBatch() && !shard.journaled().contains(state.log()) ? DEFERRED : flush;
-    }
-
     /**
      * Adds the log's unsynced files to the ticket if the flush policy requires a sync.
      *
@@ -101,7 +79,7 @@ final class LogTickets {
             shard.unsynced().remove(state.log());
             return;
         }
-        if (!closing && !syncs.isDue(flush(), nowMs)) {
+        if (!closing && !syncs.isDue(state.config().flush(), nowMs)) {
             return;
         }
         if (syncs.isNew()) {

@@ -79,14 +79,6 @@ public final class PartitionLog {
         state.config(config);
     }
 
-    /**
-     * Defers the syncs of writes that bypass the journal. After a call with false, the next ticket covers the whole
-     * log.
-     */
-    public void deferSyncs(boolean defers) {
-        state.tickets().defer(defers);
-    }
-
     /** Returns the entry of {@code log.dirs} that holds this partition. */
     public Path logDirectory() {
         return state.logDir().path();

@@ -136,9 +136,9 @@ class ReplicationIT {
         assertThat(offsets).isSorted().doesNotHaveDuplicates();
     }
 
-    /** The late follower takes over the syncs of the follower that is killed. */
+    /** No follower is late, so each of them can stand in for the other at once. */
     @Test
-    void aLateFollowerSyncsWhenTheOtherFollowerFails() throws Exception {
+    void acceptsTheRetiredKeyForLateSyncs() throws Exception {
         List<Integer> sent = new ArrayList<>();
         try (Admin admin = cluster.admin();
                 KafkaProducer<Integer, Integer> producer = new KafkaProducer<>(producerConfig())) {
@@ -150,9 +150,6 @@ class ReplicationIT {
                     .succeedsWithin(Duration.ofSeconds(30)));
             int leader = partition(admin).leader().id();
             int syncing = leader % 3 + 1;
-            String listed = "of which [" + (syncing % 3 + 1) + "] sync late";
-            cluster.eventually(() -> assertThat(cluster.printed(leader))
-                    .anyMatch(line -> line.contains(topic) && line.contains(listed) && line.endsWith("accepted")));
 
             sendLarge(producer, sent);
             cluster.kill(syncing);
@@ -161,11 +158,12 @@ class ReplicationIT {
             start(syncing);
             cluster.eventually(() -> assertThat(partition(admin).isr()).hasSize(3));
             sendLarge(producer, sent);
+            assertThat(cluster.printed(leader)).noneMatch(line -> line.contains("sync late"));
         }
         assertThat(consume(sent.size())).isEqualTo(sent);
     }
 
-    /** Sends records that are too large for the journal, so that a late follower defers their syncs. */
+    /** Sends records that are too large for the journal. */
     private void sendLarge(KafkaProducer<Integer, Integer> producer, List<Integer> sent) throws Exception {
         for (int i = 0; i < 10; i++) {
             var record = new ProducerRecord<>(topic, 0, sent.size(), sent.size());

@@ -179,8 +179,7 @@ public final class TopicConfigs {
                         BOOLEAN,
                         false,
                         null,
-                        "Whether followers beyond min.insync.replicas confirm a batch before they sync it. An acknowledged"
-                                + " record is then on min.insync.replicas disks, and in the memory of the other in-sync replicas.")
+                        "Has no effect: all in-sync replicas sync a batch before it is committed.")
                 .defineInternal(
                         WantedReplicas.KEY,
                         STRING,

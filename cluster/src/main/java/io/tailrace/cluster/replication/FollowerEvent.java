@@ -6,16 +6,8 @@ import org.apache.kafka.common.protocol.Errors;
 /** An input event of a {@link FollowerReplica}. */
 public sealed interface FollowerEvent {
 
-    /**
-     * Another node leads from now on. An older epoch is ignored; in the current epoch only {@code late} can change.
-     *
-     * @param late whether this replica fetches again before its writes are synced
-     */
-    record Followed(int leaderId, int leaderEpoch, boolean late) implements FollowerEvent {
-        public Followed(int leaderId, int leaderEpoch) {
-            this(leaderId, leaderEpoch, false);
-        }
-    }
+    /** Another node leads from now on. An epoch that is already followed, or an older one, is ignored. */
+    record Followed(int leaderId, int leaderEpoch) implements FollowerEvent {}
 
     /** There is no leader to follow: this node leads, the partition has no leader, or the replica is gone. */
     record Unfollowed() implements FollowerEvent {}

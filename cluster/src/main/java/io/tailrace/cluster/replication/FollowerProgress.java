@@ -68,7 +68,7 @@ final class FollowerProgress {
     }
 
     /** Records a fetch. A fetch from a later start of the node resets the progress; one from an earlier start is stale. */
-    void fetched(LeaderEvent.FollowerFetched<?> fetch, boolean isLate, long nowMs) {
+    void fetched(LeaderEvent.FollowerFetched<?> fetch, long nowMs) {
         if (fetch.brokerEpoch() < brokerEpoch) {
             return;
         }
@@ -97,7 +97,7 @@ final class FollowerProgress {
             markMs = nowMs;
         }
         endOffset = Math.max(endOffset, fetchOffset); // fetches may arrive out of order
-        if (isLate || Math.max(syncedOffset, fetch.syncedOffset()) >= endOffset) {
+        if (Math.max(syncedOffset, fetch.syncedOffset()) >= endOffset) {
             unsyncedSinceMs = NEVER;
         } else if (unsyncedSinceMs == NEVER || fetch.syncedOffset() > syncedOffset) {
             unsyncedSinceMs = nowMs;

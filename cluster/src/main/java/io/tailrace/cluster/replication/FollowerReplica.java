@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>A position has two offsets</b>: the end of the log, where the next records belong, and the end of the durable
  * records, which the leader counts towards the high watermark. The next fetch waits until both are equal, unless the host
- * pipelines it ({@link FollowerWindow}). A <em>late</em> follower never waits, and the leader decides which offset counts.
+ * pipelines it ({@link FollowerWindow}).
  *
  * <p><b>Divergence goes first.</b> The rest of a response that reports divergence is ignored: its high watermark belongs to
  * records that this replica does not have (KAFKA-14704). After truncating, the follower fetches again until the histories meet;
@@ -55,7 +55,6 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
     private State state = State.IDLE;
     private int leaderId = -1;
     private int leaderEpoch = -1;
-    private boolean late;
     private long readyAtMs;
     private @Nullable FetchPosition asked;
 
@@ -110,17 +109,12 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
 
     /** Returns true if the leader waits for records that are written here, but not durable yet. */
     public boolean owesSync() {
-        return isFollowing() && !late && hasUnsynced();
+        return isFollowing() && hasUnsynced();
     }
 
     /** Returns true if a position could now report records that have become durable since the last one. */
     public boolean hasUnreportedSync(long nowMs) {
-        return !late && nowMs >= readyAtMs && log.durableEndOffset() > reportedSyncedOffset;
-    }
-
-    /** Returns true if fetches do not wait for syncs, so that the host may defer them. */
-    public boolean isLate() {
-        return late;
+        return nowMs >= readyAtMs && log.durableEndOffset() > reportedSyncedOffset;
     }
 
     /** Returns true if the position was sent to the leader, which responds when it has new data. */
@@ -154,11 +148,9 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         return switch (event) {
             case FollowerEvent.Followed followed -> onFollowed(followed, nowMs);
             case FollowerEvent.Unfollowed unfollowed -> {
-                boolean owesSync = late && hasUnsynced();
-                late = false;
                 state = State.IDLE;
                 asked = null;
-                yield owesSync ? List.of(new FollowerEffect.Sync()) : List.of();
+                yield List.of();
             }
             case FollowerEvent.Asked sent -> onAsked(sent.position());
             case FollowerEvent.Answered answered ->
@@ -185,17 +177,8 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
     }
 
     private List<FollowerEffect> onFollowed(FollowerEvent.Followed followed, long nowMs) {
-        if (followed.leaderEpoch() < leaderEpoch) {
+        if (followed.leaderEpoch() < leaderEpoch || (followed.leaderEpoch() == leaderEpoch && isFollowing())) {
             return List.of();
-        }
-        boolean wasLate = late;
-        late = followed.late();
-        if (followed.leaderEpoch() == leaderEpoch && isFollowing()) {
-            if (late == wasLate || (late ? state != State.SYNCING : !hasUnsynced())) {
-                return List.of();
-            }
-            asked = null; // the leader waits for a position with a higher synced offset
-            return settle();
         }
         leaderId = followed.leaderId();
         leaderEpoch = followed.leaderEpoch();
@@ -210,11 +193,9 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         return log.durableEndOffset() < log.logEndOffset();
     }
 
-    /**
-     * Becomes ready to fetch, or first requests a sync if the log has unsynced records and the follower is not late.
-     */
+    /** Becomes ready to fetch, or first requests a sync if the log has unsynced records. */
     private List<FollowerEffect> settle() {
-        if (!late && hasUnsynced()) {
+        if (hasUnsynced()) {
             state = State.SYNCING;
             return List.of(new FollowerEffect.Sync());
         }

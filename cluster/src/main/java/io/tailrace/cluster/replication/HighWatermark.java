@@ -3,7 +3,7 @@ package io.tailrace.cluster.replication;
 
 /**
  * The exclusive end offset of a partition's committed records, as far as this replica knows. Every record below it is
- * on every in-sync replica, and on its disk unless that replica is late. The true value may be higher, but never lower.
+ * on the disk of every in-sync replica. The true value may be higher, but never lower.
  *
  * <p>It survives changes between follower and leader, because committed records stay committed. It falls only with a
  * truncation, which only an unclean election can cause.

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * <em>maximal</em> set counts, the union of both: a record is committed when all of these have it (KIP-497). The next
  * proposal waits for the outcome of the last one.
  *
- * <p>For late replicas the <em>minimal</em> set counts: the controller may rely on the disk of a replica unless both
- * lists have it.
+ * <p>A leader of an earlier release may have listed replicas as late. They count as synced copies only when the controller has
+ * emptied that list.
  */
 final class InSyncReplicas {
 
@@ -62,21 +62,13 @@ final class InSyncReplicas {
         return committed.size() - late.size() < minimum;
     }
 
-    /**
-     * Returns true if the node is late both in the committed state and in the proposal, so the controller never relies
-     * on its disk.
-     */
-    boolean isSurelyLate(int nodeId) {
-        return !late.isEmpty() && late.contains(nodeId) && proposedLate.contains(nodeId);
-    }
-
     List<Integer> proposedLate() {
         return proposedLate;
     }
 
-    void proposeLate(List<Integer> nodeIds) {
+    void proposeNoneLate() {
         proposed = committed;
-        proposedLate = nodeIds;
+        proposedLate = List.of();
     }
 
     void proposeWith(int nodeId) {

@@ -30,7 +30,7 @@ public sealed interface LeaderEffect<T> {
      * @param leaderEpoch must match the controller's
      * @param partitionEpoch must match the controller's, which then increments it
      * @param inSyncReplicas including the leader
-     * @param late the replicas that may confirm records before they sync them
+     * @param late the replicas that stay listed as late
      */
     record AlterIsr<T>(int leaderEpoch, int partitionEpoch, List<InSyncReplica> inSyncReplicas, List<Integer> late)
             implements LeaderEffect<T> {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Two promises.</b> An acknowledged record is not lost while the requested number of replicas survives. A record that a
  * reader has seen does not disappear. Both rest on the high watermark: every record below it is on the disk of every in-sync
- * replica, except the late ones.
+ * replica.
  *
  * <p><b>When a batch counts.</b> With acks=0 at once, without a response. With acks=1 when it is durable here. With acks=all when
  * the high watermark has passed it. Durable means synced, unless the topic opted out ({@code flush.messages}).
@@ -37,9 +37,9 @@ import org.jspecify.annotations.Nullable;
  * the high watermark and the epoch's start (KAFKA-7128, KAFKA-15221). Proposals go to the controller one at a time, and count
  * only when they come back in an image.
  *
- * <p><b>Late replicas</b> count with what they have written, once the controller lists them. The high watermark stands still while
- * fewer than {@code min.insync.replicas} in-sync replicas are not late. The leader proposes to take a replica off the list when it
- * has synced all committed records.
+ * <p><b>Late replicas</b> were listed by a leader of an earlier release. The high watermark stands still while fewer than
+ * {@code min.insync.replicas} in-sync replicas are not late. The leader proposes to empty the list when they have synced all
+ * committed records.
  *
  * <p><b>Kept positions.</b> A follower in a fetch session does not repeat its position while it is in sync, has the whole log,
  * and knows that all of it is committed. Any later change causes {@link LeaderEffect.Answer}, so the follower gets a response and
@@ -157,11 +157,6 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         return inSync.mayHold(node);
     }
 
-    /** Returns true if acknowledgements do not wait for the node's syncs. */
-    boolean isLate(int node) {
-        return inSync.isSurelyLate(node) && replicas.wantedLate().contains(node);
-    }
-
     /** Describes how far a follower is behind, for the log. */
     public String describeLag(int followerId, long logEndOffset, long nowMs) {
         FollowerProgress follower = followers.get(followerId);
@@ -241,7 +236,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         durableEndOffset = Math.max(durableEndOffset, synced.durableEndOffset());
         List<LeaderEffect<T>> effects = new ArrayList<>();
         advance(effects, nowMs);
-        proposeLate(effects);
+        proposeNoneLate(effects);
         awaitingDisk.passed(durableEndOffset, ticket -> effects.add(new LeaderEffect.Acknowledge<>(ticket)));
         return effects;
     }
@@ -261,7 +256,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         followers = new TreeMap<>(); // progress from other epochs does not count
         follow(elected.replicas(), nowMs);
         advance(effects, nowMs);
-        proposeLate(effects);
+        proposeNoneLate(effects);
         return effects;
     }
 
@@ -294,7 +289,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
                     ticket -> effects.add(new LeaderEffect.Refuse<>(ticket, Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND)));
         }
         advance(effects, nowMs);
-        proposeLate(effects);
+        proposeNoneLate(effects);
         return effects;
     }
 
@@ -303,14 +298,14 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         if (!leading || follower == null || fetched.leaderEpoch() != leaderEpoch()) {
             return List.of();
         }
-        follower.fetched(fetched, isLate(fetched.nodeId()), nowMs);
+        follower.fetched(fetched, nowMs);
         List<LeaderEffect<T>> effects = new ArrayList<>();
         if (mayJoin(fetched.nodeId(), follower)) {
             inSync.proposeWith(fetched.nodeId());
             effects.add(proposal());
         }
         advance(effects, nowMs);
-        proposeLate(effects);
+        proposeNoneLate(effects);
         LeaderEvent.Keeping keeping = fetched.keeping();
         if (keeping != null && hasNothingToSay(fetched, follower, keeping)) {
             follower.keep(keeping.session(), keeping.lastFetchedEpoch());
@@ -364,14 +359,11 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
                 : progress.syncedOffset() >= committed && replicas.isEligible(node, progress.brokerEpoch());
     }
 
-    /** Proposes the wanted late replicas, when all that leave the list have synced. */
-    private void proposeLate(List<LeaderEffect<T>> effects) {
-        List<Integer> wanted = replicas.wantedLate();
-        if ((wanted.isEmpty() && replicas.late().isEmpty()) || inSync.isPending() || wanted.equals(replicas.late())) {
-            return;
-        }
-        if (replicas.late().stream().allMatch(it -> wanted.contains(it) || hasSyncedCommitted(it, followers.get(it)))) {
-            inSync.proposeLate(wanted);
+    private void proposeNoneLate(List<LeaderEffect<T>> effects) {
+        if (!replicas.late().isEmpty()
+                && !inSync.isPending()
+                && replicas.late().stream().allMatch(it -> hasSyncedCommitted(it, followers.get(it)))) {
+            inSync.proposeNoneLate();
             effects.add(proposal());
         }
     }
@@ -397,7 +389,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             }
         }
         advance(effects, nowMs); // a follower that was about to join may have fallen behind
-        proposeLate(effects);
+        proposeNoneLate(effects);
         return effects;
     }
 
@@ -500,9 +492,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         for (Map.Entry<Integer, FollowerProgress> entry : followers.entrySet()) {
             FollowerProgress follower = entry.getValue();
             int node = entry.getKey();
-            if (isLate(node)) {
-                committed = Math.min(committed, follower.endOffset());
-            } else if (inSync.mayHold(node) || isAboutToJoin(node, follower, nowMs)) {
+            if (inSync.mayHold(node) || isAboutToJoin(node, follower, nowMs)) {
                 committed = Math.min(committed, follower.syncedOffset());
             }
         }

@@ -4,7 +4,6 @@ package io.tailrace.cluster.replication;
 import io.tailrace.cluster.machine.Machine;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
-import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicDifference;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -415,23 +414,13 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
             effects.add(
                     now.leader() == PartitionImage.NO_LEADER
                             ? new RoleEffect.StandBy(partition)
-                            : new RoleEffect.Follow(partition, now.leader(), now.leaderEpoch(), isLate(topic, now)));
+                            : new RoleEffect.Follow(partition, now.leader(), now.leaderEpoch()));
         } else if (now.leaderEpoch() > open.getOrDefault(partition, NOT_LEADING)) {
             open.put(partition, now.leaderEpoch());
             effects.add(new RoleEffect.Lead(partition, replicas(topic, now)));
         } else {
             effects.add(new RoleEffect.LeadOn(partition, replicas(topic, now)));
         }
-    }
-
-    /**
-     * Returns true if this replica may sync late. A listed replica stops as soon as its leader needs its disk, so that
-     * it can leave the list.
-     */
-    private boolean isLate(TopicImage topic, PartitionImage partition) {
-        return partition.late().contains(nodeId)
-                && LateSyncs.wanted(topic, partition, leastInSync(topic, partition))
-                        .contains(nodeId);
     }
 
     private int leastInSync(TopicImage topic, PartitionImage partition) {
@@ -447,8 +436,7 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
                 partition.isr(),
                 leastInSync,
                 brokerEpochs.computeIfAbsent(partition.replicas(), this::brokerEpochs),
-                partition.late().stream().filter(partition.isr()::contains).toList(),
-                LateSyncs.wanted(topic, partition, leastInSync));
+                partition.late().stream().filter(partition.isr()::contains).toList());
     }
 
     private Map<Integer, Long> brokerEpochs(List<Integer> replicas) {

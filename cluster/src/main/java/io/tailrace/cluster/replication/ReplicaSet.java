@@ -16,7 +16,6 @@ import java.util.Map;
  * @param brokerEpochs of the replicas that are registered, not fenced and not shutting down; only these may join the
  *     in-sync replicas (KIP-903)
  * @param late the in-sync replicas that the metadata log lists as late, in ascending order
- * @param wantedLate those that should be late, in ascending order
  */
 public record ReplicaSet(
         int leaderEpoch,
@@ -25,15 +24,13 @@ public record ReplicaSet(
         List<Integer> inSyncReplicas,
         int minInSyncReplicas,
         Map<Integer, Long> brokerEpochs,
-        List<Integer> late,
-        List<Integer> wantedLate) {
+        List<Integer> late) {
 
     public ReplicaSet {
         replicas = List.copyOf(replicas);
         inSyncReplicas = List.copyOf(inSyncReplicas);
         brokerEpochs = Map.copyOf(brokerEpochs);
         late = List.copyOf(late);
-        wantedLate = List.copyOf(wantedLate);
     }
 
     /** Without late replicas. */
@@ -44,15 +41,7 @@ public record ReplicaSet(
             List<Integer> inSyncReplicas,
             int minInSyncReplicas,
             Map<Integer, Long> brokerEpochs) {
-        this(
-                leaderEpoch,
-                partitionEpoch,
-                replicas,
-                inSyncReplicas,
-                minInSyncReplicas,
-                brokerEpochs,
-                List.of(),
-                List.of());
+        this(leaderEpoch, partitionEpoch, replicas, inSyncReplicas, minInSyncReplicas, brokerEpochs, List.of());
     }
 
     /**

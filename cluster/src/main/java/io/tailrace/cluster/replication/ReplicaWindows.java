@@ -62,10 +62,7 @@ public final class ReplicaWindows {
     public void onEvent(LeaderReplica<?> partition, LeaderEvent<?> event, long nowMs) {
         switch (event) {
             case LeaderEvent.Synced<?> it -> local.confirmed(partition, it.durableEndOffset(), nowMs);
-            case LeaderEvent.FollowerFetched<?> it ->
-                of(it.nodeId())
-                        .confirmed(
-                                partition, partition.isLate(it.nodeId()) ? it.fetchOffset() : it.syncedOffset(), nowMs);
+            case LeaderEvent.FollowerFetched<?> it -> of(it.nodeId()).confirmed(partition, it.syncedOffset(), nowMs);
             case LeaderEvent.ReplicasChanged<?> it ->
                 byNode.values().stream()
                         .filter(window -> !partition.isInSync(window.nodeId()))

@@ -30,11 +30,7 @@ public sealed interface RoleEffect {
     record LeadOn(TopicIdPartition partition, ReplicaSet replicas) implements OnOpen {}
 
     /** Stop leading, and follow this leader. May be repeated unchanged, in which case the host just keeps following. */
-    record Follow(TopicIdPartition partition, int leaderId, int leaderEpoch, boolean late) implements OnOpen {
-        public Follow(TopicIdPartition partition, int leaderId, int leaderEpoch) {
-            this(partition, leaderId, leaderEpoch, false);
-        }
-    }
+    record Follow(TopicIdPartition partition, int leaderId, int leaderEpoch) implements OnOpen {}
 
     /** Neither lead nor follow: the partition has no leader. */
     record StandBy(TopicIdPartition partition) implements OnOpen {}

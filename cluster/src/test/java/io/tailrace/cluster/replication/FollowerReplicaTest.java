@@ -84,39 +84,6 @@ class FollowerReplicaTest {
     }
 
     @Test
-    void aLateFollowerAsksBeforeItsSyncAndReportsBothOffsets() {
-        log.has(4, 0, 10);
-        log.durable = 8;
-
-        assertThat(step(new Followed(LEADER, EPOCH, true))).isEmpty();
-        assertThat(follower.position(nowMs)).contains(new FetchPosition(EPOCH, 10, 4, 0, 8));
-    }
-
-    @Test
-    void syncsAndAsksAgainWhenItIsNoLongerLate() {
-        log.has(4, 0, 10);
-        log.durable = 8;
-        step(new Followed(LEADER, EPOCH, true));
-        ask();
-
-        assertThat(step(new Followed(LEADER, EPOCH, false))).containsExactly(new Sync());
-        assertThat(follower.position(nowMs)).isEmpty();
-        log.durable = 10;
-        step(new Synced());
-        assertThat(follower.position(nowMs)).contains(new FetchPosition(EPOCH, 10, 4, 0));
-    }
-
-    @Test
-    void aLateFollowerSyncsWhenItStopsFollowing() {
-        log.has(4, 0, 10);
-        log.durable = 8;
-        step(new Followed(LEADER, EPOCH, true));
-
-        assertThat(step(new Unfollowed())).containsExactly(new Sync());
-        assertThat(follower.isLate()).isFalse();
-    }
-
-    @Test
     void asksOnceAtATime() {
         follow();
         ask();

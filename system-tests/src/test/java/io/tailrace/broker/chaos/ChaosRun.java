@@ -69,7 +69,7 @@ final class ChaosRun {
     /** Whether all partitions sometimes get a large record at once, so that nodes use {@code syncfs} and followers release pages. */
     static final boolean BURSTS = Boolean.getBoolean("tailrace.chaos.bursts");
 
-    /** Whether the topic has late syncs. */
+    /** True if the topic sets the retired key for late syncs. */
     static final boolean LATE = Boolean.getBoolean("tailrace.chaos.late");
 
     /** A Python interpreter with the package confluent-kafka adds a librdkafka producer to the load. */

@@ -35,7 +35,7 @@ final class ProducerLoop extends ClientLoop {
     /** Enough that segments of a megabyte close after half a minute. */
     private static final int RECORD_BYTES_MAX = 5_000;
 
-    /** Too large for the journal, so that a late follower defers the sync. */
+    /** Too large for the journal. */
     private static final int LARGE_BYTES = 70_000;
 
     /** Numbers of producer objects, and values, of all producers of the process. */

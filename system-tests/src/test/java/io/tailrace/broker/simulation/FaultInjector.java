@@ -3,7 +3,6 @@ package io.tailrace.broker.simulation;
 
 import io.tailrace.broker.simulation.platform.Scheduler;
 import io.tailrace.broker.simulation.platform.SimProcess;
-import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -180,9 +179,8 @@ final class FaultInjector {
     }
 
     private Future<?> reconfigure(long durationMs) {
-        boolean endsLateSyncs = cluster.plan.syncs() == Plan.Syncs.LATE && random.nextBoolean();
-        String key = endsLateSyncs ? LateSyncs.KEY : "min.insync.replicas";
-        return operator.configureTopic(Plan.EVENTS, key, endsLateSyncs ? "false" : "3")
+        String key = "min.insync.replicas";
+        return operator.configureTopic(Plan.EVENTS, key, "3")
                 .compose(changed -> scheduler.sleep(durationMs))
                 .compose(over -> operator.configureTopic(
                         Plan.EVENTS,

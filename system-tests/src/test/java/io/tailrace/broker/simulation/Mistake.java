@@ -34,8 +34,6 @@ public enum Mistake {
     DELETION_BY_OLD_IMAGE,
     /** A corrupt log is deleted at the next image, without a report, while its replica may still be elected. */
     RECOPY_WHILE_ELIGIBLE,
-    /** A late follower reports written records as synced. */
-    LATE_FOLLOWER_CLAIMS_SYNC,
-    /** The controller drops the last eligible replica that is not late. */
-    NO_RESERVE_FOR_LATE_REPLICAS
+    /** A leader takes the offset of a pipelined fetch for the synced one. */
+    PIPELINED_FETCH_TAKEN_FOR_SYNC
 }

@@ -189,22 +189,17 @@ final class Oracle {
         partitions.keySet().forEach(this::checkEligibleReplicas);
     }
 
-    /** Checks that each replica which the controller may elect has all committed records: synced, unless it is late. */
+    /** Checks that each replica which the controller may elect has synced all committed records. */
     private void checkEligibleReplicas(TopicPartition name) {
         Partition partition = partition(name);
         PartitionImage image = image(name);
-        List<Integer> eligible = eligible(image);
-        require(
-                !image.late().containsAll(eligible),
-                () -> "ONLY_LATE_REPLICAS: no eligible replica of " + name + " survives a power cut: " + image);
-        for (int id : eligible) {
+        for (int id : eligible(image)) {
             Replica replica = partition.replicas.get(id);
             Host host = cluster.host(id).orElseThrow();
             // The controller learns of a crash only when the node registers again.
             if (replica != null && host.isServing() && replica.process.isAlive() && replica.refresh()) {
-                long safeEndOffset = image.late().contains(id) ? replica.endOffset : replica.durableEndOffset;
                 require(
-                        safeEndOffset >= partition.committedEnd
+                        replica.durableEndOffset >= partition.committedEnd
                                 && partition.matches(replica.log, partition.committedEnd),
                         () -> "INCOMPLETE_REPLICA: " + name + " is committed up to " + partition.committedEnd
                                 + ", and node " + id + " has " + replica + ": " + image);

@@ -13,7 +13,6 @@ import static io.tailrace.broker.simulation.SimFault.RECONFIGURATION;
 import static io.tailrace.broker.simulation.SimFault.SCALING;
 import static io.tailrace.broker.simulation.SimFault.SLOW_DISK;
 
-import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.log.TopicSettings;
 import java.util.Arrays;
 import java.util.List;
@@ -55,8 +54,6 @@ record Plan(
     /** When the replicas of {@link #EVENTS} sync. */
     enum Syncs {
         ALWAYS,
-        /** Some followers sync after the acknowledgement. */
-        LATE,
         /** No acknowledgement waits for a sync, so the topic survives only one crash at a time (KIP-966). */
         NEVER
     }
@@ -68,8 +65,7 @@ record Plan(
         if (scenario.mistake() != Mistake.NONE) {
             return exposing(scenario, random);
         }
-        Syncs syncs = List.of(Syncs.ALWAYS, Syncs.ALWAYS, Syncs.ALWAYS, Syncs.LATE, Syncs.NEVER)
-                .get(random.nextInt(5));
+        Syncs syncs = random.nextInt(5) < 4 ? Syncs.ALWAYS : Syncs.NEVER;
         int minInSync = syncs == Syncs.NEVER || random.nextInt(4) > 0 ? 2 : 1;
         List<SimFault> faults = Arrays.stream(SimFault.values())
                 .filter(fault -> random.nextInt(5) < 2 && fault.isSurvivable(syncs, minInSync))
@@ -79,12 +75,7 @@ record Plan(
 
     /** Returns a plan with the faults that expose the scenario's mistake, so that few seeds suffice. */
     private static Plan exposing(Scenario scenario, SplittableRandom random) {
-        Syncs syncs =
-                switch (scenario.mistake()) {
-                    case LATE_FOLLOWER_CLAIMS_SYNC, NO_RESERVE_FOR_LATE_REPLICAS -> Syncs.LATE;
-                    case CRASH_TAKEN_FOR_CLEAN_STOP -> Syncs.NEVER;
-                    default -> Syncs.ALWAYS;
-                };
+        Syncs syncs = scenario.mistake() == Mistake.CRASH_TAKEN_FOR_CLEAN_STOP ? Syncs.NEVER : Syncs.ALWAYS;
         List<SimFault> faults =
                 switch (scenario.mistake()) {
                     case LOST_TRANSACTION_MARKER -> List.of(PARTITION, POWER_CUT, FULL_DISK);
@@ -92,12 +83,10 @@ record Plan(
                     case DELETION_BY_OLD_IMAGE -> List.of(REASSIGNMENT, REASSIGNMENT, POWER_CUT_OF_ALL, SCALING);
                     case RECOPY_WHILE_ELIGIBLE -> List.of(CORRUPTION, CORRUPTION, RECONFIGURATION);
                     case SHRINK_BEFORE_COMMIT -> List.of(PARTITION, SLOW_DISK);
-                    case LATE_FOLLOWER_CLAIMS_SYNC -> List.of(SLOW_DISK, RECONFIGURATION);
-                    case NO_RESERVE_FOR_LATE_REPLICAS -> List.of(POWER_CUT_OF_ALL);
+                    case PIPELINED_FETCH_TAKEN_FOR_SYNC -> List.of(SimFault.FLOOD, SLOW_DISK);
                     default -> List.of(KILL, PAUSE, PARTITION);
                 };
-        int minInSync = scenario.mistake() == Mistake.NO_RESERVE_FOR_LATE_REPLICAS ? 1 : 2;
-        return of(scenario, random, syncs, minInSync, faults);
+        return of(scenario, random, syncs, 2, faults);
     }
 
     private static Plan of(
@@ -148,9 +137,7 @@ record Plan(
             settings.put("retention.bytes", "1048576");
         } else {
             settings.put(TopicSettings.INTERNAL_SEGMENT_BYTES, "16384");
-            if (syncs == Syncs.LATE) {
-                settings.put(LateSyncs.KEY, "true");
-            } else if (syncs == Syncs.NEVER) {
+            if (syncs == Syncs.NEVER) {
                 settings.put("flush.messages", Long.toString(Long.MAX_VALUE));
             }
         }

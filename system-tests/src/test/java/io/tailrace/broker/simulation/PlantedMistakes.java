@@ -19,7 +19,6 @@ import io.tailrace.cluster.replication.ReplicaWindow;
 import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.PartitionLog;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -181,11 +180,6 @@ public final class PlantedMistakes {
 
     @Replaces(value = LeaderEvent.FollowerFetched.class, in = "FollowerProgress")
     public static long syncedOffset(LeaderEvent.FollowerFetched<?> fetched) {
-        return planted == Mistake.LATE_FOLLOWER_CLAIMS_SYNC ? fetched.fetchOffset() : fetched.syncedOffset();
-    }
-
-    @Replaces(value = List.class, in = "Leadership.next")
-    public static boolean containsAll(List<?> late, Collection<?> eligible) {
-        return planted != Mistake.NO_RESERVE_FOR_LATE_REPLICAS && late.containsAll(eligible);
+        return planted == Mistake.PIPELINED_FETCH_TAKEN_FOR_SYNC ? fetched.fetchOffset() : fetched.syncedOffset();
     }
 }

@@ -22,7 +22,7 @@ enum SimFault {
     /** A partition gets other replicas, or the same in another order. Some moves are cancelled. */
     REASSIGNMENT,
     DELETED_RECORDS,
-    /** {@code min.insync.replicas} rises, or late syncs are switched off, for a while. */
+    /** {@code min.insync.replicas} rises for a while. */
     RECONFIGURATION,
     /** A node joins, or one leaves. */
     SCALING;

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the {@link FollowerReplica} of each partition that a shard follows. It applies the leader's responses to the
- * logs, and returns the next fetch positions as {@link FollowerTurn} describes. A late follower waits only for the write.
+ * logs, and returns the next fetch positions as {@link FollowerTurn} describes.
  *
  * <p>Copied batches share the write and the sync of the turn's other batches, so copying costs no sync of its own.
  */
@@ -110,9 +110,7 @@ final class Followers {
         try {
             Errors refused = Errors.NONE;
             long before = partition.leader().highWatermark();
-            List<FollowerEffect> effects = follower.step(event, nowMs);
-            partition.log().deferSyncs(follower.isLate());
-            for (FollowerEffect effect : effects) {
+            for (FollowerEffect effect : follower.step(event, nowMs)) {
                 switch (effect) {
                     case FollowerEffect.Truncate it -> truncate(partition, it);
                     case FollowerEffect.RestartAt it -> restart(partition, it);

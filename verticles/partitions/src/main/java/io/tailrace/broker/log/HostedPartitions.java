@@ -352,7 +352,7 @@ final class HostedPartitions {
             case RoleEffect.LeadOn it -> leaders.step(hosted, new LeaderEvent.ReplicasChanged<>(it.replicas()), nowMs);
             case RoleEffect.Follow it -> {
                 resign(hosted, Errors.NOT_LEADER_OR_FOLLOWER, nowMs);
-                followers.step(hosted, new FollowerEvent.Followed(it.leaderId(), it.leaderEpoch(), it.late()), nowMs);
+                followers.step(hosted, new FollowerEvent.Followed(it.leaderId(), it.leaderEpoch()), nowMs);
             }
             case RoleEffect.StandBy it -> {
                 resign(hosted, Errors.NOT_LEADER_OR_FOLLOWER, nowMs);

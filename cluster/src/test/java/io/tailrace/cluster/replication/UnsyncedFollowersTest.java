@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Node 1 leads with 10 records on its disk. */
-class LateFollowersTest {
+/** Node 1 leads with 10 records on its disk. Its followers have records that they have not synced yet. */
+class UnsyncedFollowersTest {
 
     private static final List<Integer> ALL = List.of(1, 2, 3);
     private static final List<Integer> NONE = List.of();
@@ -18,67 +18,49 @@ class LateFollowersTest {
     private final LeaderReplica<String> leader = new LeaderReplica<>(1, new HighWatermark(0), 30_000);
 
     @Test
-    void countsWrittenRecordsOnlyAfterTheControllerListsTheFollower() {
-        assertThat(proposed(elect(replicas(0, ALL, 2, NONE, THIRD)))).containsExactly(THIRD);
-        fetch(2, 10, 10);
-        fetch(3, 10, 4);
+    void commitsOnlyWhatAllFollowersHaveSynced() {
+        elect(replicas(0, ALL, 2, NONE));
+        fetch(2, 10, 6);
+        fetch(3, 8, 4);
         assertThat(leader.highWatermark()).isEqualTo(4);
 
-        change(replicas(1, ALL, 2, THIRD, THIRD));
-
-        assertThat(leader.highWatermark()).isEqualTo(10);
+        fetch(3, 10, 10);
+        assertThat(leader.highWatermark()).isEqualTo(6);
     }
 
     @Test
-    void waitsForTheDiskOfOneFollowerAndTheMemoryOfTheOther() {
-        elect(replicas(0, ALL, 2, THIRD, THIRD));
-        fetch(2, 10, 6);
-        fetch(3, 8, 0);
-        assertThat(leader.highWatermark()).isEqualTo(6);
-
+    void waitsForTheDiskOfALateReplicaAndTakesItOffTheList() {
+        elect(replicas(0, ALL, 2, THIRD));
         fetch(2, 10, 10);
-        assertThat(leader.highWatermark()).isEqualTo(8);
+
+        assertThat(proposed(fetch(3, 10, 4))).containsExactly(NONE);
+        assertThat(leader.highWatermark()).isEqualTo(4);
     }
 
     @Test
     void commitsNothingWithTooFewDisksUntilTheControllerKnowsOfTheSync() {
-        elect(replicas(0, ALL, 2, THIRD, THIRD));
-        fetch(2, 6, 6);
-        fetch(3, 10, 0);
+        leader.step(new LeaderEvent.Elected<>(replicas(0, List.of(1, 3), 2, THIRD), 10, 10), 0);
 
-        assertThat(proposed(change(replicas(1, List.of(1, 3), 2, THIRD, NONE)))).isEmpty();
+        assertThat(proposed(fetch(3, 10, 4))).isEmpty();
         assertThat(proposed(fetch(3, 10, 10))).containsExactly(NONE);
-        assertThat(leader.highWatermark()).isEqualTo(6);
+        assertThat(leader.highWatermark()).isZero();
 
-        change(replicas(2, List.of(1, 3), 2, NONE, NONE));
+        change(replicas(1, List.of(1, 3), 2, NONE));
         assertThat(leader.highWatermark()).isEqualTo(10);
     }
 
     @Test
-    void waitsForTheDiskOfAFollowerThatMayHaveLeftTheList() {
-        elect(replicas(0, ALL, 2, THIRD, THIRD));
-        fetch(3, 0, 0);
-        assertThat(proposed(change(replicas(0, ALL, 2, THIRD, NONE)))).containsExactly(NONE);
-
-        change(replicas(0, ALL, 2, THIRD, THIRD)); // the option is on again, and the proposal is pending
-        fetch(2, 10, 10);
-        fetch(3, 10, 4);
-
-        assertThat(leader.highWatermark()).isEqualTo(4);
-    }
-
-    @Test
     void aLateReplicaThatIsElectedSyncsBeforeItLeavesTheList() {
-        ReplicaSet replicas = replicas(0, List.of(1, 3), 1, List.of(1, 3), THIRD);
+        ReplicaSet replicas = replicas(0, List.of(1, 3), 1, List.of(1));
         assertThat(proposed(leader.step(new LeaderEvent.Elected<>(replicas, 10, 4), 0)))
                 .isEmpty();
 
-        assertThat(proposed(leader.step(new LeaderEvent.Synced<>(10), 0))).containsExactly(THIRD);
+        assertThat(proposed(leader.step(new LeaderEvent.Synced<>(10), 0))).containsExactly(NONE);
     }
 
     @Test
     void aFollowerJoinsOnlyWithWhatItHasSynced() {
-        elect(replicas(0, List.of(1, 2), 2, NONE, NONE));
+        elect(replicas(0, List.of(1, 2), 2, NONE));
         fetch(2, 10, 10);
 
         assertThat(proposed(fetch(3, 10, 4))).isEmpty();
@@ -86,28 +68,26 @@ class LateFollowersTest {
     }
 
     @Test
-    void aFollowerThatHasAllRecordsButNeverSyncsThemLeavesUnlessItIsLate() {
-        elect(replicas(0, ALL, 1, THIRD, THIRD));
+    void aFollowerThatHasAllRecordsButNeverSyncsThemLeavesTheIsr() {
+        elect(replicas(0, ALL, 1, NONE));
         fetch(2, 10, 4);
-        fetch(3, 10, 4);
+        fetch(3, 10, 10);
 
         assertThat(leader.step(new LeaderEvent.Ticked<>(10), 30_000)).isEmpty();
         List<LeaderEffect.InSyncReplica> remaining =
                 List.of(new LeaderEffect.InSyncReplica(1, 7), new LeaderEffect.InSyncReplica(3, 7));
-        assertThat(leader.step(new LeaderEvent.Ticked<>(10), 30_001))
-                .containsExactly(new AlterIsr<>(0, 0, remaining, THIRD));
+        assertThat(leader.step(new LeaderEvent.Ticked<>(10), 30_001)).containsExactly(new AlterIsr<>(0, 0, remaining));
         assertThat(leader.describeLag(2, 10, 30_001)).isEqualTo("it has reported no sync for 30001 ms");
 
-        ReplicaSet without = new ReplicaSet(0, 1, ALL, List.of(1, 3), 1, Map.of(1, 7L, 2, 7L, 3, 7L), THIRD, THIRD);
+        ReplicaSet without = new ReplicaSet(0, 1, ALL, List.of(1, 3), 1, Map.of(1, 7L, 2, 7L, 3, 7L));
         leader.step(new LeaderEvent.ReplicasChanged<>(without), 30_002);
         assertThat(leader.highWatermark()).isEqualTo(10);
     }
 
-    private static ReplicaSet replicas(
-            int partitionEpoch, List<Integer> isr, int minInSync, List<Integer> late, List<Integer> wanted) {
+    private static ReplicaSet replicas(int partitionEpoch, List<Integer> isr, int minInSync, List<Integer> late) {
         // Node 2 is out of sync only when it is fenced.
         Map<Integer, Long> active = isr.contains(2) ? Map.of(1, 7L, 2, 7L, 3, 7L) : Map.of(1, 7L, 3, 7L);
-        return new ReplicaSet(0, partitionEpoch, ALL, isr, minInSync, active, late, wanted);
+        return new ReplicaSet(0, partitionEpoch, ALL, isr, minInSync, active, late);
     }
 
     private List<LeaderEffect<String>> elect(ReplicaSet replicas) {
