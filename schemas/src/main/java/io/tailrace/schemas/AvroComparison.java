@@ -27,7 +27,10 @@ final class AvroComparison {
         compare(reader, writer, "");
     }
 
-    /** Estimates Avro's work, which cannot be interrupted: it lists a problem once for each path, and tries all pairs of branches. */
+    /**
+     * Estimates the work of Avro's compatibility check in advance, because the check cannot be interrupted. Avro lists
+     * a problem once for each path to it, and tries all pairs of union branches.
+     */
     private static long weight(Schema schema, IdentityHashMap<Schema, Long> known) {
         Long earlier = known.putIfAbsent(schema, 1L);
         if (earlier != null) {
@@ -80,14 +83,20 @@ final class AvroComparison {
         }
     }
 
-    /** If the writer has a union too, the location ends with the position of its branch. */
+    /**
+     * Returns the writer's type that the reader's union cannot read. If the writer has a union too, the problem's
+     * location ends with the index of that branch.
+     */
     private static Schema writtenBranch(Incompatibility found) {
         Schema written = found.getWriterFragment();
         String last = found.getLocation().substring(found.getLocation().lastIndexOf('/') + 1);
         return written.isUnion() ? written.getTypes().get(Integer.parseInt(last)) : written;
     }
 
-    /** Avro reports only that no branch fits. The branch with the writer's name has the reason. */
+    /**
+     * Reports why a union cannot read the writer's type. Avro says only that no branch fits, so this also compares the
+     * branch that has the name of the writer's type.
+     */
     private void explainUnion(Schema union, Schema written, String path) {
         Integer branch = union.getIndexNamed(written.getFullName());
         if (branch != null && explained.size() < 8 && explained.add(List.of(written.getFullName(), path))) {

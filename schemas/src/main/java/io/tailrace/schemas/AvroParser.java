@@ -20,7 +20,10 @@ import org.apache.avro.util.internal.Accessor;
 /** Parses an Avro schema after its references, within limits of work and memory that Apache Avro lacks. */
 final class AvroParser {
 
-    /** In characters parsed. Each repeated definition of a referenced type makes Avro parse the text again. */
+    /**
+     * The maximum number of characters to parse in total. Each repeated definition of a referenced type makes Avro
+     * parse the text again.
+     */
     private static final long MAX_WORK = 100_000_000;
 
     private static final int WORK_PER_TYPE = 50;
@@ -70,7 +73,7 @@ final class AvroParser {
         }
     }
 
-    /** Each name, alias and type in a namespace gets a copy of that namespace. */
+    /** Estimates the heap for the full names in a schema. Avro copies the namespace into each name, alias and type. */
     private static long fullNameBytes(String text) {
         long longestNamespace = 0;
         long strings = 0;
@@ -102,7 +105,10 @@ final class AvroParser {
         }
     }
 
-    /** Avro's own check follows the defaults of missing fields, which takes exponential time. Here each default is checked once, at its field. */
+    /**
+     * Returns true if a default value matches its type. Avro's own check also follows the defaults of missing fields,
+     * which takes exponential time. This method checks each default only once.
+     */
     private boolean isValid(Schema type, JsonNode value) {
         spend(10);
         return switch (type.getType()) {

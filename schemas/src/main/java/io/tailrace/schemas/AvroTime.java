@@ -48,7 +48,7 @@ enum AvroTime {
                 : BY_NAME.get(schema.getLogicalType().getName());
     }
 
-    /** Returns null for a time of day that is outside the day. */
+    /** Formats a value as ISO 8601. Returns null for a time of day that is negative or 24 hours or more. */
     @Nullable
     String format(long value) {
         long seconds = Math.floorDiv(value, perSecond);
@@ -68,7 +68,7 @@ enum AvroTime {
         };
     }
 
-    /** Drops digits that are finer than the type's unit. */
+    /** Parses an ISO 8601 text to a number in this type's unit. Finer digits are dropped. */
     long parse(JsonNode value) {
         String text = value.asText();
         try {

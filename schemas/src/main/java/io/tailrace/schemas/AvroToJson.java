@@ -17,7 +17,10 @@ final class AvroToJson {
     private final ByteBuffer in;
     private final JsonOutput out;
 
-    /** Finds out which plain values would encode to another branch. Most records need none. */
+    /**
+     * Detects union values that need their branch name, because the bare JSON value would be encoded as another branch.
+     * Created on first use.
+     */
     private @Nullable JsonToAvro encoder;
 
     private AvroToJson(ByteBuffer in, JsonOutput out) {
@@ -28,7 +31,7 @@ final class AvroToJson {
     static String decode(Schema schema, ByteBuffer payload, int maxLength) {
         AvroToJson decoder = new AvroToJson(payload.slice().order(ByteOrder.LITTLE_ENDIAN), new JsonOutput(maxLength));
         if (schema.getType() == Schema.Type.BYTES) {
-            // Confluent's serializers write such a value without its length.
+            // Confluent's serializers write a top-level bytes value without its length.
             decoder.binary(schema, decoder.take(payload.remaining()));
         } else {
             decoder.value(schema);
@@ -57,7 +60,7 @@ final class AvroToJson {
         }
     }
 
-    /** Writes the plain value, or {@code {"branch": value}} if the plain value does not tell its branch. */
+    /** Writes a union's value as bare JSON, or as {@code {"branch": value}} if the bare value would be ambiguous. */
     private void union(Schema union) {
         Schema branch = choice(union.getTypes(), "union");
         int mark = out.mark();
@@ -72,7 +75,10 @@ final class AvroToJson {
         }
     }
 
-    /** Returns false for the common unions, whose values need no trial. */
+    /**
+     * Returns true if a bare JSON value of this branch might also match another branch. This quick test spares common
+     * unions a trial encoding.
+     */
     private static boolean mayBeAmbiguous(Schema union, Schema branch) {
         Schema.Type type = branch.getType();
         if (type == Schema.Type.NULL || type == Schema.Type.BOOLEAN || type == Schema.Type.ARRAY) {
@@ -165,7 +171,10 @@ final class AvroToJson {
         out.close('}');
     }
 
-    /** A negative count is followed by the block's size in bytes. */
+    /**
+     * Reads the number of items in the next block of an array or map. After a negative count, Avro writes the block's
+     * size in bytes, which is skipped.
+     */
     private long blockCount() {
         long count = ZigZag.read(in);
         if (count < 0) {

@@ -13,7 +13,8 @@ final class BoundedPattern {
     }
 
     static BoundedPattern compile(String expression) {
-        // For a pattern that starts with a literal, Java builds a search table in quadratic time.
+        // For a pattern that starts with a literal, Java builds a search table in quadratic time. An empty group in
+        // front of a long pattern prevents that.
         return new BoundedPattern(Pattern.compile(expression.length() > 200 ? "(?:)" + expression : expression));
     }
 

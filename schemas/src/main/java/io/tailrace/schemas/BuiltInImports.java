@@ -57,7 +57,10 @@ final class BuiltInImports {
         return file == null ? null : Objects.requireNonNullElse(LINKED.putIfAbsent(path, file), file);
     }
 
-    /** The full name of a built-in message. Empty for all others, also if they use such a name. */
+    /**
+     * Returns the full name of a built-in message. Returns an empty string for a user's message, even if it has the
+     * name of a built-in one.
+     */
     static String nameOf(Descriptor message) {
         return message.getFile().equals(LINKED.get(message.getFile().getName())) ? message.getFullName() : "";
     }

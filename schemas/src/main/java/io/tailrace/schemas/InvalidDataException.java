@@ -11,7 +11,7 @@ public final class InvalidDataException extends IllegalArgumentException {
         this.reason = reason;
     }
 
-    /** Adds the enclosing field to the path, on the way out of a nested value. */
+    /** Prepends the enclosing field to the error's path, while the exception propagates out of a nested value. */
     InvalidDataException inField(String name) {
         path = JsonText.shortened(name) + (path.isEmpty() || path.startsWith("[") ? "" : ".") + path;
         return this;
@@ -26,7 +26,7 @@ public final class InvalidDataException extends IllegalArgumentException {
         return path.isEmpty() ? reason : "field '" + path + "': " + reason;
     }
 
-    /** Bad records can arrive by the million, and the message has the place. */
+    /** Omits the stack trace, because bad records can arrive by the million and the message names the field. */
     @Override
     public Throwable fillInStackTrace() {
         return this;

@@ -30,7 +30,10 @@ final class JsonComparison {
     private final JsonRelations relations;
     private final Map<List<Integer>, List<Problem>> results = new HashMap<>();
 
-    /** The keys of results without problems, oldest first. They may rest on a pair that is still being proved. */
+    /**
+     * The keys of the cached comparisons that found no problem, oldest first. They are provisional, because they may
+     * assume that an enclosing, unfinished comparison succeeds.
+     */
     private final List<List<Integer>> assumed = new ArrayList<>();
 
     private record Problem(String path, String text) {
@@ -40,7 +43,9 @@ final class JsonComparison {
         }
     }
 
-    /** The values of one kind that match all {@code schemas} and none of {@code excluded}. */
+    /**
+     * One case of the proof: the JSON values of one kind that match all {@code schemas} and none of {@code excluded}.
+     */
     private record Case(JsonKind kind, List<JsonNode> schemas, List<JsonNode> excluded) {}
 
     JsonComparison(SchemaComparison comparison, JsonRules reader, JsonRules writer, boolean lenient) {
@@ -90,7 +95,10 @@ final class JsonComparison {
         return read.booleanValue() || written.stream().anyMatch(schema -> relations.areEqual(read, schema));
     }
 
-    /** Splits a case at the writer's next {@code anyOf} or {@code oneOf} that is not yet decided. */
+    /**
+     * Compares the reader with each branch of the writer's next {@code anyOf} or {@code oneOf} separately. Branch lists
+     * in {@code decided} were split before.
+     */
     private void split(JsonNode read, Case written, Set<Integer> decided, Set<Problem> problems) {
         for (JsonNode schema : written.schemas()) {
             for (String keyword : List.of("anyOf", "oneOf")) {
@@ -215,7 +223,7 @@ final class JsonComparison {
                 .findFirst()
                 .orElse(BooleanNode.TRUE);
         for (String keyword : List.of("then", "else")) {
-            // A lenient check proves nothing about the condition.
+            // "else" can be skipped if the writer's values always satisfy "if". A lenient comparison cannot prove that.
             boolean neverApplies = keyword.equals("then")
                     ? isDisjoint(condition, written)
                     : !lenient && check(condition, written).isEmpty();
@@ -259,7 +267,10 @@ final class JsonComparison {
         }
     }
 
-    /** Checks the properties that neither side names. One schema of the writer must bound them. */
+    /**
+     * Compares the properties that neither schema declares by name. For each of the reader's rules about them, one of
+     * the writer's schemas must be at least as strict.
+     */
     private void otherProperties(JsonNode read, List<JsonNode> written, List<Problem> problems) {
         JsonNode patterns = read.path("patternProperties");
         for (Map.Entry<String, JsonNode> pattern : patterns.properties()) {

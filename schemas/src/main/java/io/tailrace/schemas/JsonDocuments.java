@@ -27,7 +27,7 @@ final class JsonDocuments {
             Set.of("properties", "patternProperties", "definitions", "$defs", "dependentSchemas", "dependencies");
 
     /**
-     * Where a schema stands.
+     * The context in which a subschema's {@code $ref} values are resolved.
      *
      * @param resource the nearest enclosing schema with an id, or the document
      * @param draft 4, 6, 7, 2019 or 2020
@@ -115,18 +115,20 @@ final class JsonDocuments {
         return scope;
     }
 
-    /** The schema that a {@code $ref} in {@code from} names, or null. */
+    /** Resolves a {@code $ref} that occurs in {@code from}. Returns null if its target does not exist. */
     @Nullable
     JsonNode target(JsonNode from, String ref) {
         Scope scope = scope(from);
         String name = withoutFragment(ref);
         JsonNode resource = name.isEmpty() ? scope.resource() : resource(scope, name);
         if (resource == null) {
-            // Schemas that hold schemas refer to a meta-schema. Its rules are not applied.
+            // A schema whose values are themselves schemas refers to a meta-schema at json-schema.org. That reference
+            // accepts any value here.
             return name.matches("https?://json-schema\\.org/draft.*") ? BooleanNode.TRUE : null;
         }
         JsonNode found = within(resource, fragment(ref));
-        // Generators give an $id to each definition, and still point from the document's root.
+        // Fall back to the document's root: schema generators give each definition an $id, but still write references
+        // relative to the root.
         return found == null && name.isEmpty() ? within(root, fragment(ref)) : found;
     }
 

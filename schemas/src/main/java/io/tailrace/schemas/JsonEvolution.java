@@ -17,9 +17,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Accepts the changes of a JSON Schema that Confluent's registry accepts. It compares the two schemas part by part, and proves nothing: it
- * ignores overlapping branches of {@code oneOf}, conditions and unevaluated properties, and lets a default stand in for a required property.
- * {@link JsonComparison} explains a rejection.
+ * Accepts the changes of a JSON Schema that Confluent's registry accepts. It compares the two schemas part by part, and
+ * proves nothing: it ignores overlapping branches of {@code oneOf}, conditions and unevaluated properties, and lets a
+ * default stand in for a required property. If it rejects a change, {@link JsonComparison} supplies the reasons.
  */
 final class JsonEvolution {
 
@@ -41,7 +41,10 @@ final class JsonEvolution {
         ONE_OF
     }
 
-    /** One aspect of a schema, or a combination of branches. */
+    /**
+     * A part of a schema that is compared on its own: the keywords of one {@link Kind}, or a list of branches such as
+     * {@code anyOf}.
+     */
     private record Part(Kind kind, JsonNode schema, List<Supplier<Part>> branches) {
 
         Part(Kind kind, JsonNode schema) {
@@ -53,7 +56,7 @@ final class JsonEvolution {
         }
     }
 
-    /** A schema without {@code type} has the types whose keywords it uses. */
+    /** The keywords that belong to each type. They determine the types of a schema that has no {@code type} keyword. */
     private static final Map<Kind, List<String>> KEYWORDS = new TreeMap<>(Map.of(
             Kind.NUMBER, List.of("minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "multipleOf"),
             Kind.STRING, List.of("minLength", "maxLength", "pattern"),
@@ -103,7 +106,10 @@ final class JsonEvolution {
         return part;
     }
 
-    /** A schema with several aspects counts as their {@code allOf}. */
+    /**
+     * Splits a schema into parts, such as its {@code $ref}, its {@code enum} and its type. Several parts are combined
+     * as an {@code allOf}.
+     */
     private Part split(JsonRules rules, JsonNode schema) {
         List<Supplier<Part>> aspects = new ArrayList<>();
         Consumer<Part> add = part -> aspects.add(() -> part);
@@ -160,7 +166,10 @@ final class JsonEvolution {
         return accepts(part(reader, read), part(writer, written));
     }
 
-    /** A pair that is met again inside its own comparison counts as compatible, which ends cycles. */
+    /**
+     * Returns true if the reader's part accepts the writer's. To end cycles in recursive schemas, a pair that is
+     * already being compared counts as compatible.
+     */
     private boolean accepts(Part read, Part written) {
         comparison.spend(4);
         Map<Part, Boolean> known = results.computeIfAbsent(read, any -> new IdentityHashMap<>(2));
@@ -214,7 +223,10 @@ final class JsonEvolution {
         return JsonLimits.violated(read, List.of(written), kind).isEmpty();
     }
 
-    /** A choice may gain branches, and {@code allOf} may lose some. Each of the others needs a partner of its own. */
+    /**
+     * Compares two lists of branches. The reader may add branches to {@code anyOf} and {@code oneOf}, and remove
+     * branches from {@code allOf}. The remaining branches must match one to one.
+     */
     private boolean combinations(Part read, Part written) {
         int readCount = read.branches().size();
         int writtenCount = written.branches().size();
@@ -235,9 +247,10 @@ final class JsonEvolution {
     }
 
     /**
-     * Searches an augmenting path of a bipartite matching. It starts at the same position, where the partner usually is.
+     * Finds a branch of the reader that accepts the writer's branch, and reassigns earlier matches if necessary (an
+     * augmenting path in a bipartite matching). It tries the same index first, which usually matches.
      *
-     * @param partners the writer's branch for each branch of the reader that is taken
+     * @param partners the matches so far: the writer's branch index by the reader's
      */
     private boolean findPartner(
             Part read, Part written, int branch, Map<Integer, Integer> partners, Set<Integer> visited) {
@@ -265,7 +278,10 @@ final class JsonEvolution {
                 .allMatch(i -> accepts(JsonRules.ofItem(read, i), JsonRules.ofItem(written, i)));
     }
 
-    /** Only properties that the reader declares count as required. */
+    /**
+     * Returns true if the reader's properties accept the writer's. A name in the reader's {@code required} counts only
+     * if the reader also declares that property.
+     */
     private boolean properties(JsonNode read, JsonNode written) {
         Set<String> newlyRequired = JsonRules.required(List.of(read));
         comparison.spend((long) newlyRequired.size() + written.path("required").size());

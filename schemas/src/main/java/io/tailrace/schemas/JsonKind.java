@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The kinds of JSON values. They do not overlap: the type {@code number} has two. */
+/**
+ * The kinds of JSON values. They do not overlap, so the schema type {@code number} covers both INTEGER and FRACTION.
+ */
 enum JsonKind {
     NULL("null"),
     BOOLEAN("boolean"),
@@ -34,7 +36,7 @@ enum JsonKind {
         };
     }
 
-    /** The kinds that the {@code type} of each schema allows. */
+    /** Returns the kinds that the {@code type} keywords of all these schemas allow. */
     static Set<JsonKind> allowedBy(List<JsonNode> schemas) {
         Set<JsonKind> kinds = EnumSet.allOf(JsonKind.class);
         schemas.forEach(schema -> kinds.removeIf(kind -> !kind.isAllowedBy(schema)));

@@ -12,7 +12,7 @@ final class JsonLimits {
 
     private JsonLimits() {}
 
-    /** The reader's keywords that a value of this kind can violate, although it matches all schemas of the writer. */
+    /** Returns the reader's limit keywords, such as {@code maxLength}, that a valid value of the writer may violate. */
     static List<String> violated(JsonNode reader, List<JsonNode> writer, JsonKind kind) {
         List<String> keywords =
                 switch (kind) {

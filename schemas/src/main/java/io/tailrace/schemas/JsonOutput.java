@@ -102,7 +102,7 @@ final class JsonOutput {
         }
         BigDecimal value = new BigDecimal(unscaled.length == 0 ? BigInteger.ZERO : new BigInteger(unscaled), scale);
         String digits = value.toPlainString();
-        // Zeros at the end of the fraction cannot be lost.
+        // Compare by value, because losing trailing zeros of the fraction does not change the number.
         boolean isSafe = value.precision() <= MAX_SAFE_DIGITS
                 || new BigDecimal(Double.toString(Math.max(-1e15, Math.min(value.doubleValue(), 1e15))))
                                 .compareTo(value)
@@ -123,7 +123,7 @@ final class JsonOutput {
         return text.substring(mark);
     }
 
-    /** Turns the last value, which starts at the mark, into an object with one member. */
+    /** Wraps the value written since {@code mark} as {@code {"name": value}}. */
     void wrap(int mark, String name) {
         text.insert(mark, "{\"" + new String(JsonStringEncoder.getInstance().quoteAsString(name)) + "\":")
                 .append('}');

@@ -31,7 +31,10 @@ final class JsonRelations {
         this.writer = writer;
     }
 
-    /** A number for a node's identity. Hashing its content would take too long. */
+    /**
+     * Returns a number that identifies this node instance, for cache keys. Hashing the node's content would take too
+     * long.
+     */
     int id(JsonNode node) {
         return ids.computeIfAbsent(node, unused -> ids.size());
     }

@@ -15,10 +15,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A JSON Schema in one dialect, draft 2020-12, without annotations and ids. The validator and the comparison both read this form.
+ * A JSON Schema translated to draft 2020-12, without annotations and ids. Validation and comparison both use this form.
  *
- * @param targets the schemas that {@code $ref} can name: each has the form {@code #/x-targets/N}. The first is the root.
- * @param withDefault for each value of {@code properties}, by identity, the names whose schema has a {@code default}
+ * @param targets the schemas that {@code $ref} can name: each has the form {@code #/x-targets/N}. The first is the
+ *     root.
+ * @param withDefault the names of the properties that have a {@code default}, keyed by the identity of their
+ *     {@code properties} node
  */
 record JsonRules(ArrayNode targets, Map<JsonNode, Set<String>> withDefault) {
 
@@ -54,7 +56,10 @@ record JsonRules(ArrayNode targets, Map<JsonNode, Set<String>> withDefault) {
         return all;
     }
 
-    /** The schemas that one schema applies to the property with this name. */
+    /**
+     * Returns the subschemas that apply to a property: from {@code properties} and {@code patternProperties}, or else
+     * from {@code additionalProperties}.
+     */
     static List<JsonNode> ofProperty(JsonNode schema, String name) {
         List<JsonNode> found = new ArrayList<>();
         if (schema.path("properties").has(name)) {
@@ -80,7 +85,7 @@ record JsonRules(ArrayNode targets, Map<JsonNode, Set<String>> withDefault) {
         return names;
     }
 
-    /** The names under {@code properties}. */
+    /** Returns the names that these schemas declare under {@code properties}. */
     static Set<String> declared(List<JsonNode> schemas) {
         Set<String> names = new LinkedHashSet<>();
         schemas.forEach(schema -> schema.path("properties").fieldNames().forEachRemaining(names::add));

@@ -66,7 +66,11 @@ final class JsonSchema implements ParsedSchema {
         return JsonRules.declared(rules.flatten(List.of(rules.root())));
     }
 
-    /** A change that Confluent's rules reject is still compatible if there is a proof. */
+    /**
+     * Accepts a change that Confluent's rules allow ({@link JsonEvolution}), unless the check demands a proof. Any
+     * other change is compatible only if {@link JsonComparison} proves that this schema accepts all values of the
+     * writer.
+     */
     @Override
     public List<String> problemsReading(ParsedSchema writer, CompatibilityCheck check) {
         if (!(writer instanceof JsonSchema json)) {
@@ -83,7 +87,10 @@ final class JsonSchema implements ParsedSchema {
                 check, comparison -> new JsonComparison(comparison, rules, json.rules, lenient).compare());
     }
 
-    /** Checks only the syntax: serializers need not validate, and their records must stay readable. */
+    /**
+     * Returns the payload as text. It checks the JSON syntax but not the schema, because producers may write without
+     * validation and their records must stay readable.
+     */
     @Override
     public String toJson(ByteBuffer payload, List<Integer> messageIndex, int maxLength) {
         String json = UTF_8.decode(payload.slice()).toString();

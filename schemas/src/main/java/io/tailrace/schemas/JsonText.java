@@ -27,10 +27,10 @@ import java.util.regex.Pattern;
 /** Reads JSON without losing digits, and converts its values to what a field of a schema needs. */
 final class JsonText {
 
-    /** Levels of nesting in a record. */
+    /** The maximum nesting depth of a record. */
     static final int MAX_DEPTH = 100;
 
-    /** Digits of a decimal. Converting longer ones takes quadratic time. */
+    /** The maximum number of digits in a decimal. The conversion takes quadratic time. */
     static final int MAX_DIGITS = 1000;
 
     private static final int MAX_SCHEMA_DEPTH = 300;
@@ -77,7 +77,10 @@ final class JsonText {
         }
     }
 
-    /** A BigDecimal has no negative zero. Jackson keeps a number as a double if the parser reports it as not finite. */
+    /**
+     * A parser that preserves the sign of -0.0, which a BigDecimal would lose. It reports that number as NaN, so that
+     * Jackson keeps it as a double.
+     */
     private static final class SignedZeros extends JsonParserDelegate {
 
         SignedZeros(JsonParser parser) {
@@ -94,7 +97,7 @@ final class JsonText {
     static String describe(JsonProcessingException e) {
         JsonLocation at = e.getLocation();
         String place = at == null ? "" : " at line " + at.getLineNr() + ", column " + at.getColumnNr();
-        // Jackson appends hints about its own settings.
+        // Cut off the hints that Jackson appends about its own settings.
         String reason = e.getOriginalMessage().split(" \\((start marker|bound as|for )|, from `|: enable `", 2)[0];
         return "invalid JSON" + place + ": " + reason;
     }
@@ -110,7 +113,10 @@ final class JsonText {
         return node;
     }
 
-    /** Accepts a string too, because JavaScript cannot hold all digits in a number. */
+    /**
+     * Converts a JSON number or numeric string to a decimal. JavaScript clients send strings, because their numbers
+     * lose digits.
+     */
     static BigDecimal decimal(JsonNode value, String expected) {
         try {
             if (value.isNumber() || (value.isTextual() && value.textValue().length() <= MAX_DIGITS + 2)) {
@@ -125,7 +131,10 @@ final class JsonText {
         }
     }
 
-    /** An integer of the given width. The result has the same low bits if it is unsigned. */
+    /**
+     * Converts a JSON value to an integer that fits into {@code bits} bits. An unsigned 64-bit value above
+     * {@link Long#MAX_VALUE} is returned as a negative long with the same bits.
+     */
     static long integer(JsonNode value, int bits, boolean signed) {
         if (signed && value.isInt()) {
             return value.intValue();

@@ -30,18 +30,21 @@ final class JsonToAvro {
 
     private final PayloadBuffer out = new PayloadBuffer();
 
-    /** Nested unions and defaults can multiply the work. */
+    /** The remaining work limit. It is needed because nested unions and defaults can multiply the work. */
     private long stepsLeft;
 
     private int depth;
 
-    /** In a schema's default values, bytes are ISO 8859-1 strings, and logical types have their raw form. */
+    /**
+     * True while a field's default value is encoded. In defaults, bytes are ISO 8859-1 strings, and logical types have
+     * their raw form.
+     */
     private boolean inDefault;
 
-    /** The results of trials, by branch and value. Without them, nested unions would take exponential time. */
+    /** Caches whether a union branch accepts a value. Without the cache, nested unions would take exponential time. */
     private final Map<Schema, Map<JsonNode, Boolean>> trials = new IdentityHashMap<>();
 
-    /** @param jsonLength the size of the input, which the limit of work is in proportion to */
+    /** @param jsonLength the size of the input; the work limit grows in proportion to it */
     JsonToAvro(long jsonLength) {
         stepsLeft = 100_000 + 20 * jsonLength;
     }
@@ -254,7 +257,10 @@ final class JsonToAvro {
                 || branch.getField(json.fieldNames().next()) != null;
     }
 
-    /** Returns true if the decoder writes this {@code {"branch": value}}. It then selects that branch, even if a map or record could hold it. */
+    /**
+     * Returns true if the value is a {@code {"branch": value}} wrapper that {@link AvroToJson} would write. Such a
+     * wrapper selects the named branch, even if a map or record branch could hold the whole object.
+     */
     private boolean isDecodedForm(Schema union, JsonNode json) {
         Integer named = namedBranch(union, json);
         if (named == null || inDefault) {
@@ -265,7 +271,10 @@ final class JsonToAvro {
         return needsName(union, branch, inner) && accepts(branch, inner);
     }
 
-    /** Returns true if a decoded value must name its branch. That is always safe, so it is also the result at the limit of work. */
+    /**
+     * Returns true if a union's JSON value must be wrapped as {@code {"branch": value}} to be encoded as the same
+     * branch again. Wrapping is always safe, so it also returns true when the work limit is exceeded.
+     */
     boolean needsName(Schema union, Schema branch, String json) {
         stepsLeft -= json.length() / 16;
         try {
@@ -278,7 +287,7 @@ final class JsonToAvro {
     }
 
     private boolean needsName(Schema union, Schema branch, JsonNode json) {
-        // JavaScript writes 5.0 as 5.
+        // Also test a whole number as an integer, because JavaScript turns 5.0 into 5.
         boolean isWhole = json.isFloatingPointNumber() && json.canConvertToLong() && json.canConvertToExactIntegral();
         return hasRival(union, branch, json)
                 || (isWhole && hasRival(union, branch, LongNode.valueOf(json.longValue())))
@@ -295,7 +304,8 @@ final class JsonToAvro {
                 isBefore = false;
                 continue;
             }
-            // Of two equal records both are named, so that readers can tell them apart.
+            // In a tie the earlier branch wins. Tied records always count as ambiguous, so that the JSON names the
+            // record type.
             boolean winsTies = isBefore || other.getType() == Schema.Type.RECORD;
             if (rank(other, json) >= (winsTies ? own : own + 1) && accepts(other, json)) {
                 return true;
@@ -326,7 +336,9 @@ final class JsonToAvro {
         return accepts;
     }
 
-    /** How well a branch suits a value: 0 if not at all. Branches that keep the value as it is come first. */
+    /**
+     * Ranks how well a union branch suits a JSON value; 0 if not at all. Branches that need no conversion rank highest.
+     */
     private static int rank(Schema branch, JsonNode json) {
         boolean isDecimal = branch.getLogicalType() instanceof LogicalTypes.Decimal;
         return switch (branch.getType()) {

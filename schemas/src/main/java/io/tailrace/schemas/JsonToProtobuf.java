@@ -59,7 +59,7 @@ final class JsonToProtobuf {
         };
     }
 
-    /** The number of the field of {@code google.protobuf.Value} that holds such a value. */
+    /** Returns the number of the field of {@code google.protobuf.Value} that holds this type of JSON value. */
     private static int kindOfValue(JsonNode json) {
         return switch (json.getNodeType()) {
             case NUMBER -> 2;
@@ -100,7 +100,10 @@ final class JsonToProtobuf {
                         .toList());
     }
 
-    /** A type with a JSON form of its own is under {@code value}. The fields of any other stand beside {@code @type}. */
+    /**
+     * Converts JSON to a {@code google.protobuf.Any}. A well-known type with a special JSON form, such as a timestamp,
+     * is read from the member {@code value}. Other messages have their fields next to {@code @type}.
+     */
     private Message any(Descriptor type, ObjectNode json) {
         String url = JsonText.string(json.remove("@type"));
         Descriptor packed = packable(url.substring(url.lastIndexOf('/') + 1));
@@ -133,7 +136,7 @@ final class JsonToProtobuf {
         return of(type, ByteString.copyFrom(number.unscaledValue().toByteArray()), number.precision(), number.scale());
     }
 
-    /** A message with the values of its fields 1, 2 and so on. */
+    /** Builds a message whose fields 1, 2 and so on have the given values. */
     private static Message of(Descriptor type, Object... values) {
         DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
         for (int i = 0; i < values.length; i++) {
@@ -179,7 +182,10 @@ final class JsonToProtobuf {
                         .orElseThrow(() -> new InvalidDataException(type.getName() + " has no such field"));
     }
 
-    /** For all other fields, null means that the field is not set. */
+    /**
+     * Returns true if JSON null is a value of this field's type. For all other fields, null means that the field is not
+     * set.
+     */
     private static boolean holdsNull(FieldDescriptor field) {
         return !field.isRepeated()
                 && switch (field.getJavaType()) {

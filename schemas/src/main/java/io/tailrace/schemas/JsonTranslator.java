@@ -187,7 +187,7 @@ final class JsonTranslator {
                 require(value.isTextual(), place, "a string");
                 rules.put(keyword, pattern(value.textValue(), place));
             }
-            default -> {} // an annotation
+            default -> {} // other keywords are annotations
         }
     }
 
@@ -231,7 +231,9 @@ final class JsonTranslator {
         return schema.has("default") || (target != null && target.has("default"));
     }
 
-    /** Keeps the end of a long path, which would otherwise be copied for each part below it. */
+    /**
+     * Appends a name to a path for error messages. A long path is cut to its end, because each nested schema copies it.
+     */
     private static String child(String place, String name) {
         String path = place + "/" + name;
         return path.length() > MAX_PLACE_CHARS ? "..." + path.substring(path.length() - MAX_PLACE_CHARS) : path;
@@ -280,7 +282,10 @@ final class JsonTranslator {
         }
     }
 
-    /** A schema that applies itself to the same value would never finish a validation. */
+    /**
+     * Rejects a schema that includes itself without descending into a property or item, because its validation would
+     * never end.
+     */
     private static void rejectLoop(
             JsonRules rules, JsonNode schema, String place, IdentityHashMap<JsonNode, Boolean> finished) {
         Boolean earlier = finished.putIfAbsent(schema, false);

@@ -51,7 +51,10 @@ final class JsonValidator {
             super.evaluationPathAddLast(keyword);
         }
 
-        /** The validator calls this for each schema that it applies. A large record could otherwise collect a million errors. */
+        /**
+         * Returns the errors so far, after dropping those beyond the limit. The validator calls this for each
+         * subschema, so a large record cannot collect a million errors.
+         */
         @Override
         public List<Error> getErrors() {
             List<Error> errors = super.getErrors();
@@ -62,7 +65,7 @@ final class JsonValidator {
         }
     }
 
-    /** @param part the root of the rules, or a schema within them */
+    /** @param part the schema to validate against: the root of {@code rules}, or one of its subschemas */
     JsonValidator(JsonRules rules, JsonNode part) {
         ObjectNode document = JsonNodeFactory.instance.objectNode();
         document.putArray("allOf").add(part);
@@ -109,7 +112,10 @@ final class JsonValidator {
         return new InvalidDataException("the schema needs too many steps to validate the record");
     }
 
-    /** Arithmetic with a number such as 1e999999999 would take minutes. */
+    /**
+     * Returns false if the value contains a number with a huge exponent. Arithmetic with 1e999999999 would take
+     * minutes.
+     */
     static boolean hasSmallNumbers(JsonNode value) {
         return value.isBigDecimal()
                 ? Math.abs((long) value.decimalValue().scale()) <= JsonText.MAX_DIGITS

@@ -23,7 +23,7 @@ public final class ParseBudget {
         return new ParseBudget(Long.MAX_VALUE, () -> {});
     }
 
-    /** Returns the estimated peak so far. */
+    /** Returns the estimated peak heap use so far. */
     public long usedBytes() {
         return usedBytes;
     }
@@ -44,7 +44,7 @@ public final class ParseBudget {
         }
     }
 
-    /** Estimates the heap of a text's tree in Jackson. */
+    /** Estimates the heap that Jackson's tree of this JSON text takes. */
     static long ofJson(String text) {
         return text.chars()
                 .mapToLong(c -> switch (c) {
@@ -56,7 +56,10 @@ public final class ParseBudget {
                 .sum();
     }
 
-    /** Estimates the heap of a {@code .proto} file in Wire and in protobuf-java, without full names. */
+    /**
+     * Estimates the heap that parsing a {@code .proto} file with Wire and protobuf-java takes. The fully qualified
+     * names are not included.
+     */
     static long ofProto(String text) {
         return text.chars()
                 .mapToLong(c -> switch (c) {

@@ -21,28 +21,34 @@ public interface ParsedSchema {
     /** The schema, parsed and printed. Schemas with equal texts and references are the same schema. */
     String text();
 
-    /** Like {@link #text}, but independent of orders and spellings that have no meaning. */
+    /** Like {@link #text}, but with a canonical order and spelling wherever these do not affect the meaning. */
     String normalizedText();
 
     /**
-     * Returns a text that is equal for two schemas if they are the same schema. It is itself a valid text of the schema.
+     * Returns a canonical text of the schema: two schemas are the same if these texts are equal. The text is itself a
+     * valid schema.
      *
      * @param normalize whether to start from {@link #normalizedText} or from {@link #text}
-     * @param renumber true to write all of Protobuf's map entry types and groups as fields, even if that changes message indexes
+     * @param renumber true to print Protobuf's maps and groups as fields rather than as nested messages, even if that
+     *     changes the indexes of other messages
      */
     default String identity(boolean normalize, boolean renumber) {
         return normalize ? normalizedText() : text();
     }
 
     /**
-     * Returns true for a Protobuf text that an earlier release has stored, and in which a map precedes a nested message. The message indexes of
-     * its records count the map's entry type, although the text does not show it.
+     * Returns true for a Protobuf schema that an earlier release has stored, and that declares a map field before a
+     * nested message. The map's implicit entry type then occupies a message index in its records, although the text
+     * does not show that type.
      */
     default boolean hasLegacyIndexes() {
         return false;
     }
 
-    /** Like {@link #serializedText}, for readers that skip map entry types: an empty message takes the index of each. */
+    /**
+     * Like {@link #serializedText}, for clients that skip map entry types when they resolve a message index. An empty
+     * message is inserted before each entry type, so that such clients resolve the same indexes as all others.
+     */
     default String paddedSerializedText() {
         return serializedText();
     }
@@ -93,13 +99,16 @@ public interface ParsedSchema {
      */
     List<String> problemsReading(ParsedSchema writer, CompatibilityCheck check);
 
-    /** Compares with a {@link CompatibilityCheck} that needs a proof. */
+    /**
+     * Returns the reasons why this schema cannot read all data of {@code writer}, and accepts only provably safe
+     * changes.
+     */
     default List<String> problemsReading(ParsedSchema writer, boolean lenient) {
         return problemsReading(writer, new CompatibilityCheck(lenient, true));
     }
 
     /**
-     * Decodes a payload without its frame. The buffer's position does not change.
+     * Decodes a payload, without the schema id in front, to JSON. The buffer's position does not change.
      *
      * @param maxLength the limit for the result, in characters
      * @throws InvalidDataException if the payload is malformed or exceeds a limit
@@ -111,7 +120,7 @@ public interface ParsedSchema {
     }
 
     /**
-     * Encodes a payload, without a frame.
+     * Encodes JSON as a payload, without the schema id in front.
      *
      * @throws InvalidDataException if the JSON does not match the schema
      */

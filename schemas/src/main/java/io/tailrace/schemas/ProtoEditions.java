@@ -6,17 +6,26 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Rewrites a file of a Protobuf edition as proto3, because Wire parses no editions. Their other differences are options. Lines keep their numbers. */
+/**
+ * Rewrites a file of a Protobuf edition as proto3, because the Wire parser does not support editions. The remaining
+ * differences are expressed as options. Line numbers do not change.
+ */
 final class ProtoEditions {
 
-    /** The option that carries {@code export} or {@code local} through Wire. */
+    /**
+     * A synthetic option that preserves the modifiers {@code export} and {@code local}, which the Wire parser does not
+     * know.
+     */
     static final String VISIBILITY = "edition_visibility";
 
     private static final String COMMENT = "//[^\\n]*+|/\\*(?s:.*?)(?:\\*/|\\z)";
     private static final Pattern EDITION =
             Pattern.compile("(?:\\s++|" + COMMENT + ")*+(edition\\s*+=\\s*+[\"'](\\w*+)[\"'])");
 
-    /** Comments and strings come first, so that nothing in them matches. */
+    /**
+     * Matches the syntax that only editions have. It matches comments and strings first, so that their content is never
+     * rewritten.
+     */
     private static final Pattern CONSTRUCT = Pattern.compile(COMMENT
             + "|\"(?:[^\"\\\\]++|\\\\.)*+\"?|'(?:[^'\\\\]++|\\\\.)*+'?"
             + "|\\breserved(?<names>\\s++[A-Za-z_][\\w\\s,]*+);"
@@ -46,7 +55,7 @@ final class ProtoEditions {
         if (!declaration.lookingAt()) {
             return text;
         }
-        // A MatchResult has no named groups in Java 17. The matcher is at the same match while the function runs.
+        // The callback reads the groups from the matcher itself, because a MatchResult has no named groups in Java 17.
         Matcher construct = CONSTRUCT.matcher(text.substring(declaration.end()));
         return text.substring(0, declaration.start(1)) + "syntax = \"proto3\""
                 + construct.replaceAll(found -> Matcher.quoteReplacement(rewritten(construct)));

@@ -36,7 +36,7 @@ final class ProtoLinker {
 
     private static final Pattern BASE64 = Pattern.compile("[A-Za-z0-9+/]++={0,2}");
 
-    /** Two bytes of a descriptor can be a message. */
+    /** The estimated heap for each byte of a serialized descriptor, in which two bytes can declare a whole message. */
     private static final int HEAP_PER_DESCRIPTOR_BYTE = 40;
 
     private final Map<String, String> references;
@@ -45,7 +45,7 @@ final class ProtoLinker {
     private final Map<FileDescriptor, List<FieldDescriptor>> declaredExtensions = new HashMap<>();
     private final Map<String, FileDescriptor> linked = new LinkedHashMap<>();
 
-    /** The imports that are being linked. */
+    /** The imports that are being linked, to detect cycles. */
     private final Set<String> started = new HashSet<>();
 
     /** @param isStrict false to accept, as Confluent's registry does, imports that are missing and types that are not imported */
@@ -55,7 +55,10 @@ final class ProtoLinker {
         this.budget = budget;
     }
 
-    /** Reads a text or a base64 descriptor. The descriptor becomes a text first, which is the form that is stored. */
+    /**
+     * Parses a {@code .proto} text or a base64 descriptor. A descriptor is first printed as text, because the registry
+     * stores that text.
+     */
     FileDescriptorProto read(String name, String text, boolean inSourceOrder) {
         String stripped = text.replace("\uFEFF", "").strip();
         if (stripped.isEmpty()) {
@@ -78,7 +81,7 @@ final class ProtoLinker {
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
             throw new InvalidSchemaException("the schema is neither a .proto file nor a base64 FileDescriptorProto", e);
         }
-        // The imports for options of edition 2024 become ordinary ones.
+        // Treat edition 2024's "import option" as an ordinary import.
         FileDescriptorProto imports = FileDescriptorProto.newBuilder()
                 .addAllDependency(plain.getOptionDependencyList())
                 .build();
@@ -97,7 +100,7 @@ final class ProtoLinker {
         }
     }
 
-    /** The result has what protoc would produce: full type names, JSON names, and options as fields. */
+    /** Links a parsed file as protoc would: resolves full type names, adds JSON names, and interprets the options. */
     FileDescriptor link(FileDescriptorProto written) {
         FileDescriptor draft = build(written);
         ExtensionRegistry extensions = extensions(draft);
@@ -135,7 +138,10 @@ final class ProtoLinker {
         return field.buildPartial();
     }
 
-    /** Replaces each element and its options, innermost first. The function also gets the element's full name. */
+    /**
+     * Applies {@code change} to each element of a file and to its options, innermost first. The function also gets the
+     * element's full name.
+     */
     static FileDescriptorProto rewrite(FileDescriptorProto file, BiFunction<Message, String, Message> change) {
         return (FileDescriptorProto) rewrite(file, file.getPackage(), change);
     }
@@ -228,7 +234,10 @@ final class ProtoLinker {
         return FileDescriptor.buildFrom(copy.buildPartial(), imports.values().toArray(FileDescriptor[]::new));
     }
 
-    /** Adds the references and built-in files that define a type with a mentioned name. Returns false if there are none. */
+    /**
+     * Imports the references and built-in files that define one of the {@code mentioned} type names. Returns false if
+     * it adds none.
+     */
     private boolean addImplicitImports(Map<String, FileDescriptor> imports, Set<String> mentioned) {
         if (started.isEmpty()) {
             references.keySet().forEach(this::imported);
@@ -242,14 +251,15 @@ final class ProtoLinker {
         return imports.size() > before;
     }
 
-    /** Returns null for a file that is neither a reference nor built in. */
+    /** Returns the linked file for an import path, or null if the path is neither a reference nor built in. */
     private @Nullable FileDescriptor imported(String path) {
         FileDescriptor file = linked.get(path);
         if (file != null) {
             return file;
         }
         String text = references.get(path);
-        // Options must extend the library's own descriptor.proto, not a registered copy.
+        // Prefer the built-in google/protobuf files to registered copies, because custom options must extend
+        // protobuf-java's own descriptor.proto.
         file = text == null || path.startsWith("google/protobuf/") ? BuiltInImports.find(path) : null;
         if (file == null) {
             if (text == null) {

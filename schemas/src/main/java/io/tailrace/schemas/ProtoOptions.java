@@ -18,22 +18,22 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The options of a {@code .proto} file, as texts and as fields.
+ * Converts the options of a {@code .proto} file between their text and the fields of Protobuf's option messages.
  *
- * <p>An option as written is an {@link UninterpretedOption} with the whole name in one part, and the value's text as its aggregate. An option
- * without a declaration stays in that form: other registries accept such options too.
+ * <p>After parsing, an option is an {@link UninterpretedOption} that holds its whole name and the text of its value. An
+ * undeclared option stays in that form rather than failing, because other registries accept it too.
  */
 final class ProtoOptions {
 
     private static final String WRITTEN = "uninterpreted_option";
     private static final Pattern NAME_PART = Pattern.compile("\\(([^)]*)\\)|[^.()]+");
 
-    /** Of one element. Interpreting them takes quadratic time. */
+    /** The maximum number of options on one element. Interpreting them takes quadratic time. */
     private static final int MAX_OPTIONS = 1_000;
 
     private ProtoOptions() {}
 
-    /** Adds options as they are written to a file, message, field or other element. */
+    /** Adds parsed options to a file, message, field or other element, without interpreting them. */
     static void add(List<OptionElement> written, Message.Builder element) {
         if (written.size() > MAX_OPTIONS) {
             throw new SchemaTooLargeException("an element has more than " + MAX_OPTIONS + " options");
@@ -72,7 +72,7 @@ final class ProtoOptions {
         return quoted(value.toString());
     }
 
-    /** Converts the written options that have a declaration to fields. */
+    /** Converts uninterpreted options to fields of the options message. Undeclared options stay uninterpreted. */
     static Message interpreted(Message options, String scope, ExtensionRegistry extensions) {
         Message result = options.toBuilder().clearField(field(options, WRITTEN)).build();
         List<UninterpretedOption> unknown = new ArrayList<>();
@@ -97,7 +97,7 @@ final class ProtoOptions {
         return result.toBuilder().setField(field(options, WRITTEN), unknown).buildPartial();
     }
 
-    /** Searches from the innermost scope outwards. */
+    /** Resolves the name of a custom option, searching from the innermost scope outwards. */
     private static String fullName(String name, String scope, ExtensionRegistry extensions) {
         if (name.startsWith(".")) {
             return name.substring(1);
@@ -119,7 +119,7 @@ final class ProtoOptions {
         });
     }
 
-    /** Each option as {@code name = value}. */
+    /** Prints each option as {@code name = value}. */
     static List<String> print(Message options) {
         List<String> printed = new ArrayList<>();
         options.getAllFields().forEach((field, value) -> {

@@ -29,26 +29,31 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prints a descriptor as a {@code .proto} file, in the layout of Confluent's registry, because a schema's GUID is the hash of this text.
+ * Prints a descriptor as a {@code .proto} file, in the layout of Confluent's registry, because a schema's GUID is the
+ * hash of this text.
  *
- * <p>Readers count the {@code message} blocks of the text to find a record's type. A map or group is therefore written as a field only if no
- * block follows its type. Otherwise the type becomes a block too.
+ * <p>Clients find a record's type by counting the {@code message} blocks of the text. So a map or group is printed as a
+ * field only if no other nested message follows it. Otherwise its implicit type is printed as a {@code message} block,
+ * which preserves the indexes.
  */
 final class ProtoPrinter {
 
-    /** Marks the field of a group whose type is a block. proto2 has no syntax for that. */
+    /**
+     * The option that marks a field as a group if the group's type is printed as a separate message. proto2 has no
+     * syntax for that.
+     */
     static final String GROUP_OPTION = "features.message_encoding = DELIMITED";
 
     private static final int MAX_DEPTH = 40;
 
     enum Style {
-        /** Keeps the author's choice between {@code map<>} and an entry type. */
+        /** Prints each map as the author wrote it: as {@code map<>}, or with an explicit entry message. */
         SOURCE,
-        /** Writes all entry types as blocks, as Confluent's registry stores a descriptor. */
+        /** Prints the entry type of each map as an explicit message, as Confluent's registry does for a descriptor. */
         DESCRIPTOR,
         /** Prefers {@code map<>}, and omits the default syntax. */
         COMPACT,
-        /** Like COMPACT, and sorts all that has no order. */
+        /** Like COMPACT, and also sorts the elements whose order has no meaning. */
         NORMAL
     }
 
@@ -64,7 +69,10 @@ final class ProtoPrinter {
         this.renumbers = renumbers;
     }
 
-    /** @param renumbers true to write maps and groups as fields even if later messages get another index */
+    /**
+     * @param renumbers true to always print maps and groups as fields, even if that changes the indexes of later nested
+     *     messages
+     */
     static String print(FileDescriptorProto file, Style style, boolean renumbers) {
         ProtoPrinter printer = new ProtoPrinter(file, style, renumbers);
         printer.file();
@@ -183,12 +191,15 @@ final class ProtoPrinter {
         return inline;
     }
 
-    /** Wire reads only plain fields in a group. */
+    /** Returns true if a type can be printed in group syntax, in which the Wire parser accepts only plain fields. */
     private static boolean fitsInGroup(DescriptorProto type) {
         return type.toBuilder().clearName().clearField().build().equals(DescriptorProto.getDefaultInstance());
     }
 
-    /** In a file that is not linked, the option is a field only if the author wrote {@code map<>}. */
+    /**
+     * Returns true if this style prints the entry type as {@code map<>}. Before linking, {@code getMapEntry()} is true
+     * only if the author wrote {@code map<>}.
+     */
     private boolean isWrittenAsMap(DescriptorProto type) {
         return type.getFieldCount() == 2
                 && switch (style) {
@@ -309,7 +320,10 @@ final class ProtoPrinter {
                 : items;
     }
 
-    /** The values of a repeated option keep their order. */
+    /**
+     * Sorts options by name in the NORMAL style. The sort is stable, so the values of a repeated option keep their
+     * order.
+     */
     private List<String> sortedOptions(List<String> options) {
         return style == Style.NORMAL
                 ? options.stream()
@@ -363,7 +377,10 @@ final class ProtoPrinter {
         }
     }
 
-    /** The empty line between sections has the indentation of their block. */
+    /**
+     * Prints a blank line between two sections. The line is indented like the enclosing block, as in Confluent's
+     * layout.
+     */
     private void separate() {
         if (!isAtStartOfBlock()) {
             text.append("  ".repeat(Math.max(0, depth - 1))).append('\n');
@@ -375,8 +392,9 @@ final class ProtoPrinter {
     }
 
     /**
-     * Returns true for the layout of releases that numbered messages in source order. It has one statement in each line, no comments, and no empty
-     * line within a block. Ours and Confluent's have an empty line between a message's fields and its nested types.
+     * Returns true if an earlier release printed this text; such releases numbered messages in source order. Their
+     * layout has one statement per line, no comments, and no empty line within a block. The current layout and
+     * Confluent's have an empty line between a message's fields and its nested types.
      */
     static boolean isLegacyLayout(String text) {
         if (!text.startsWith("syntax = \"proto") || !text.endsWith("\n") || !text.contains(";\n\n")) {

@@ -49,9 +49,11 @@ import kotlin.ranges.IntRange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts the text of a {@code .proto} file, parsed by Wire, to a descriptor. Type names and options stay as they are written.
+ * Converts the text of a {@code .proto} file, parsed by Wire, to a descriptor. Type names and options stay as they are
+ * written.
  *
- * <p>Message indexes count the {@code message} blocks of a text, so the types that maps and groups declare come after all of these.
+ * <p>A message index counts only the explicit {@code message} blocks. So the implicit types of maps and groups are
+ * placed after all explicit ones.
  */
 final class ProtoReader {
 
@@ -66,7 +68,10 @@ final class ProtoReader {
     private final boolean isEdition;
     private final boolean inSourceOrder;
 
-    /** A part of a message, added in the order of the text. */
+    /**
+     * An element of a message: its position in the text, and the action that adds it to the descriptor. Elements are
+     * added in source order.
+     */
     private record Part(Location at, Runnable add) {}
 
     private ProtoReader(boolean isProto3, boolean isEdition, boolean inSourceOrder) {
@@ -75,7 +80,10 @@ final class ProtoReader {
         this.inSourceOrder = inSourceOrder;
     }
 
-    /** @param inSourceOrder true to number the types of maps and groups where they stand, as protoc does */
+    /**
+     * @param inSourceOrder true to place the implicit types of maps and groups where they are declared, as protoc does;
+     *     false to place them last
+     */
     static FileDescriptorProto read(String name, String text, boolean inSourceOrder) {
         Edition edition = ProtoEditions.of(text);
         ProtoFileElement source = ProtoParser.Companion.parse(Location.get(name), ProtoEditions.asProto3(text));
@@ -169,7 +177,10 @@ final class ProtoReader {
         groups.forEach(group -> parts.add(new Part(group.getLocation(), () -> add.accept(group(group, message)))));
     }
 
-    /** In a descriptor, each {@code optional} field of proto3 has a oneof of its own, after the real ones. */
+    /**
+     * Adds the synthetic oneof that a descriptor needs for each {@code optional} field of proto3. These follow the real
+     * oneofs.
+     */
     private static void addOneofsOfOptionalFields(DescriptorProto.Builder message) {
         Set<String> taken = new HashSet<>();
         message.getFieldList().forEach(field -> taken.add(field.getName()));
@@ -257,7 +268,7 @@ final class ProtoReader {
                     type.addValueBuilder().setName(constant.getName()).setNumber(constant.getTag()));
         }
         for (ReservedElement reserved : source.getReserveds()) {
-            // Wire reads "max" as the highest field number, also in an enum.
+            // The Wire parser turns "max" into the highest field number, but in an enum it means Integer.MAX_VALUE.
             ranges(reserved.getValues(), type::addReservedName, (first, last) -> type.addReservedRangeBuilder()
                     .setStart(first)
                     .setEnd(last == MAX_FIELD_NUMBER ? Integer.MAX_VALUE : last));

@@ -21,7 +21,10 @@ final class ProtoRules {
 
     private ProtoRules() {}
 
-    /** Always checks what the decoders rely on. */
+    /**
+     * Checks a file against protoc's rules. If {@code all} is false, it checks only the rules that the decoders rely
+     * on.
+     */
     static void check(FileDescriptor file, boolean all) {
         ProtoLinker.fields(file)
                 .forEach(field -> require(

@@ -9,7 +9,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Limits the memory for the objects of one Protobuf record. Two bytes of data can become a message that takes hundreds. */
+/**
+ * Limits the memory for the objects of one Protobuf record. Two bytes of data can become a message of hundreds of
+ * bytes.
+ */
 final class ProtobufBudget {
 
     private static final int BYTES_PER_MESSAGE = 160;
@@ -18,7 +21,7 @@ final class ProtobufBudget {
 
     private long bytesLeft;
 
-    /** @param maxJsonLength the limit for the record's JSON, which the budget is in proportion to */
+    /** @param maxJsonLength the maximum length of the record's JSON; the budget grows in proportion to it */
     ProtobufBudget(int maxJsonLength) {
         bytesLeft = Math.max(8 << 20, 4L * maxJsonLength);
     }
@@ -27,7 +30,7 @@ final class ProtobufBudget {
         spend(BYTES_PER_MESSAGE + (long) BYTES_PER_FIELD * type.toProto().getFieldCount());
     }
 
-    /** Adds all that parsing a payload would allocate, without parsing it. */
+    /** Charges the memory that parsing a payload would allocate, without parsing it. */
     void addPayload(Descriptor type, ByteBuffer payload) throws IOException {
         scan(type, CodedInputStream.newInstance(payload.slice()), 0);
     }

@@ -16,7 +16,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Checks that the messages of one {@code .proto} file read those of another. Fields match by number, messages by name. The verdicts are those of Confluent's registry, unless a proof is needed. */
+/**
+ * Checks that the messages of one {@code .proto} file can read those of another. Fields match by number, messages by
+ * name. It accepts the same changes as Confluent's registry, or with {@code needsProof} only provably safe ones.
+ */
 final class ProtobufComparison {
 
     private final SchemaComparison comparison;
@@ -94,7 +97,10 @@ final class ProtobufComparison {
         return oneof == null ? "" : oneof.getName();
     }
 
-    /** A oneof keeps one field, so the writer must not be able to set two of them. */
+    /**
+     * Reports a problem if the writer can set two fields of the reader's oneof at once, because the reader would keep
+     * only one.
+     */
     private void oneof(OneofDescriptor oneof, Descriptor writer) {
         Set<Object> choices = new HashSet<>();
         for (FieldDescriptor read : oneof.getFields()) {
@@ -108,7 +114,10 @@ final class ProtobufComparison {
         }
     }
 
-    /** Confluent's registry lets oneofs merge, so without a proof they count as one choice. */
+    /**
+     * Returns a key that is equal for fields that the writer cannot set together. Confluent's registry allows merging
+     * oneofs, so all oneofs of a message share a key unless {@code needsProof} is set.
+     */
     private Object choice(FieldDescriptor written) {
         OneofDescriptor oneof = written.getRealContainingOneof();
         if (oneof == null) {
@@ -138,7 +147,10 @@ final class ProtobufComparison {
         }
     }
 
-    /** A number must keep its label, if both fields have one. */
+    /**
+     * Reports a numeric field whose label (optional, required or repeated) differs between reader and writer. A field
+     * without a label matches any label.
+     */
     private void labels(FieldDescriptor read, FieldDescriptor written) {
         String after = label(read);
         String before = label(written);
@@ -163,7 +175,7 @@ final class ProtobufComparison {
         return values.stream().allMatch(value -> read.findValueByNumber(value.getNumber()) != null);
     }
 
-    /** Types with the same encoding read each other. */
+    /** Returns the name of a field's wire encoding. Fields with the same encoding are compatible. */
     private String encoding(FieldDescriptor field) {
         return switch (field.getType()) {
             case INT32, INT64, UINT32, UINT64, BOOL, ENUM -> "varint";

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class ProtobufSchema implements ParsedSchema {
 
     private final FileDescriptor file;
-    /** The file with its names, imports and options as written. */
+    /** The file before linking: its type names, imports and options are as the author wrote them. */
     private final FileDescriptorProto written;
 
     private final String text;
@@ -102,7 +102,7 @@ final class ProtobufSchema implements ParsedSchema {
         return copy.buildPartial();
     }
 
-    /** Like protoc, it omits the syntax of proto2. */
+    /** Encodes a descriptor as base64. Like protoc, it leaves the syntax field empty for proto2. */
     private static String serialized(FileDescriptorProto file) {
         FileDescriptorProto plain = file.getSyntax().equals("proto2")
                 ? file.toBuilder().clearSyntax().buildPartial()
@@ -164,7 +164,8 @@ final class ProtobufSchema implements ParsedSchema {
         if (!ProtoLinker.isMapEntry(messages.get(position))) {
             return messages.get(position);
         }
-        // Serializers that count messages in the text do not see the entry types of maps.
+        // The index points at a map's entry type, so the serializer did not count such types. Resolve it again without
+        // them.
         return messageAt(
                 messages.stream()
                         .filter(message -> !ProtoLinker.isMapEntry(message))

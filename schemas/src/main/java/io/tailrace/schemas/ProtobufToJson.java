@@ -21,7 +21,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Converts a Protobuf message to JSON. Fields have the names of the schema, and appear with their default unless they track presence. */
+/**
+ * Converts a Protobuf message to JSON. Fields keep their names from the schema. An unset field is written with its
+ * default value, unless it tracks presence.
+ */
 final class ProtobufToJson {
 
     static final Set<String> WRAPPERS = Stream.of(
@@ -86,7 +89,10 @@ final class ProtobufToJson {
         }
     }
 
-    /** A value outside the specification has no text that would encode to the same fields. */
+    /**
+     * Writes a Duration as text such as {@code "1.5s"}. An invalid one is written as an object, because no text would
+     * convert back to the same fields.
+     */
     private void duration(Message message) {
         long seconds = (Long) get(message, 1);
         int nanos = (Integer) get(message, 2);
@@ -135,7 +141,7 @@ final class ProtobufToJson {
         }
     }
 
-    /** The last entry of a key wins. */
+    /** Writes a map field as a JSON object. If a key occurs twice, its last value wins. */
     private void map(Descriptor entryType, List<?> entries) {
         boolean isUnsigned = isUnsigned(entryType.findFieldByNumber(1));
         Map<String, Object> values = new LinkedHashMap<>();

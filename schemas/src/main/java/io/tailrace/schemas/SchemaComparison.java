@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** The problems and the remaining work of one comparison of two schemas. */
+/** Collects the problems found in one comparison of two schemas, and limits the comparison's work. */
 final class SchemaComparison {
 
     static final int MAX_STEPS = 2_000_000;

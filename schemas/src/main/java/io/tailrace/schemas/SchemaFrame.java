@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The wire format that links a record's key or value to its schema. No method changes the position of a buffer.
  *
- * <p>The link precedes the payload ({@code 00}, id), or is a header ({@code 01}, GUID). For Protobuf, the message index follows it. Readers
- * check the header first.
+ * <p>Either the payload has a prefix (byte 0 and the schema id), or the record has a header (byte 1 and the GUID). For
+ * Protobuf, the message index follows the id or GUID. Readers check the header first.
  *
- * @param messageIndex positions of a Protobuf message, outermost first; empty for the other types
+ * @param messageIndex the path of a Protobuf message in its file, outermost index first; empty for the other types
  */
 public record SchemaFrame(List<Integer> messageIndex, ByteBuffer payload) {
 

@@ -3,16 +3,16 @@ package io.tailrace.schemas;
 
 import java.util.Map;
 
-/** Parses schemas of all types. The library of a type loads with its first schema. */
+/** Parses schemas of all types. The library for a type is loaded only when the first schema of that type is parsed. */
 public final class SchemaParser {
 
     /** Where a text comes from, and how strictly it is checked. */
     public enum Mode {
-        /** A registry has stored the text. Only what decoding relies on is checked. */
+        /** A text that a registry has already stored. Only the rules that decoding relies on are checked. */
         STORED,
-        /** A new text, with the same checks. */
+        /** A new text, for which only the rules that decoding relies on are checked. */
         LENIENT,
-        /** A new text, with all checks of its specification. */
+        /** A new text, which is checked against all rules of its specification. */
         STRICT
     }
 

@@ -30,7 +30,8 @@ enum CompatibilityLevel {
     }
 
     /**
-     * Returns why a schema cannot follow these versions; empty if it can. Stops at the newest version that has problems.
+     * Returns the compatibility problems of a new schema with these versions; empty if there are none. It checks the
+     * newest version first, and stops at the first one with problems.
      *
      * @param earlier oldest first
      */

@@ -25,14 +25,20 @@ final class DataContract {
 
     private static final String PROPERTIES = "properties";
 
-    /** A property with the number of its version. It makes a repeated schema a new one. */
+    /**
+     * The metadata property that holds a schema's version number. With it, a client can register an unchanged schema as
+     * a new version.
+     */
     private static final String VERSION = "confluent:version";
 
     private static final String RESERVED = "confluent:reserved";
 
     private DataContract() {}
 
-    /** Returns the content with the subject's defaults below its metadata and rules, and the overrides above them. */
+    /**
+     * Merges the subject's settings into a schema's metadata and rules. The schema's own values win over the defaults,
+     * and the overrides win over both.
+     */
     static SchemaContent withSettings(SchemaContent content, JsonNode config) {
         return content.withContract(
                 merged(config.path("defaultMetadata"), content.metadata(), config.path("overrideMetadata")),
@@ -49,7 +55,7 @@ final class DataContract {
         return SchemaContent.canonical(result);
     }
 
-    /** Maps merge by key, rules by name, and sets by value. */
+    /** Merges two values, of which {@code upper} wins. Maps merge by key, rules by name, and sets by value. */
     private static JsonNode merged(JsonNode lower, JsonNode upper) {
         if (lower instanceof ObjectNode below && upper instanceof ObjectNode above) {
             return below.deepCopy().setAll(above);
@@ -61,7 +67,7 @@ final class DataContract {
         Set<JsonNode> replaced = upper.valueStream().map(key).collect(Collectors.toSet());
         Stream<JsonNode> items = Stream.concat(
                 lower.valueStream().filter(item -> !replaced.contains(key.apply(item))), upper.valueStream());
-        // Rules keep their order: their text is empty.
+        // The sort orders sets of strings. Rules keep their order, because asText() is empty for all objects.
         return RegistryJson.array()
                 .addAll(items.sorted(Comparator.comparing(JsonNode::asText)).toList());
     }
@@ -82,7 +88,10 @@ final class DataContract {
         return content.withContract(SchemaContent.canonical(metadata), content.ruleSet());
     }
 
-    /** Returns true if a version has the offered metadata. The property with the version's number may be missing on either side. */
+    /**
+     * Returns true if a stored version has the same metadata as the request. The property {@code confluent:version} may
+     * be missing on either side.
+     */
     static boolean hasMetadata(SubjectVersion version, SchemaContent offered) {
         SchemaContent stored = version.schema().content();
         return stored.metadata().equals(offered.metadata())
@@ -93,7 +102,7 @@ final class DataContract {
         return (hasVersion(content) ? content : withVersion(content, version.version())).metadata();
     }
 
-    /** Returns the names that the metadata reserves for no field to use. */
+    /** Returns the field names that the metadata reserves, and that the schema therefore must not use. */
     static Set<String> reservedFields(SchemaContent content) {
         return Arrays.stream(property(content, RESERVED).split(",", -1))
                 .map(String::strip)

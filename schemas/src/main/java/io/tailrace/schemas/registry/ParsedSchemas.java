@@ -20,7 +20,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 /**
- * Parses schemas with their references, and caches the results for stored ones. The oldest entries leave when the cache is full. Any thread.
+ * Parses schemas with their references, and caches the results for stored ones. The oldest entries are evicted when the
+ * cache is full. Thread-safe.
  *
  * <p>One thread at a time works with large schemas, so that their memory does not add up.
  */
@@ -33,7 +34,7 @@ public final class ParsedSchemas {
     /** @param peakBytes the heap that parsing took */
     private record Entry(StoredSchema schema, ParsedSchema parsed, long peakBytes, boolean isLarge) {
 
-        /** About half of the peak is garbage. */
+        /** Estimates the heap that this entry retains, which is about half of the peak during parsing. */
         long bytes() {
             return ENTRY_BYTES + peakBytes / 2;
         }
@@ -60,12 +61,18 @@ public final class ParsedSchemas {
         return Optional.ofNullable(cache.get(schema)).map(Entry::parsed);
     }
 
-    /** Takes long unless the schema is cached. Throws a {@link RegistryException} if its text or a reference is unusable. */
+    /**
+     * Returns a stored schema in parsed form, which is slow unless it is cached. Throws a {@link RegistryException} if
+     * its text or a reference is invalid.
+     */
     public ParsedSchema get(RegistryState state, StoredSchema schema) {
         return cached(schema).orElseGet(() -> work(() -> load(state, schema)));
     }
 
-    /** Runs work that calls {@link #load} or {@link #parse}. From its first large schema to its end, other such work waits. */
+    /**
+     * Runs a task that calls {@link #load} or {@link #parse}. When the task meets a large schema, it takes a lock and
+     * holds it to its end, so only one task at a time has large schemas.
+     */
     <T> T work(Supplier<T> work) {
         try {
             return work.get();
@@ -76,19 +83,22 @@ public final class ParsedSchemas {
         }
     }
 
-    @SuppressWarnings("LockNotBeforeTry") // work() releases it
+    @SuppressWarnings("LockNotBeforeTry") // work() releases the lock
     private void awaitTurn() {
         if (!largeWork.isHeldByCurrentThread()) {
             largeWork.lock();
         }
     }
 
-    /** Returns a stored schema, within {@link #work}. */
+    /** Returns a stored schema in parsed form. Call this only inside {@link #work}. */
     ParsedSchema load(RegistryState state, StoredSchema schema) {
         return entry(state, schema).parsed();
     }
 
-    /** Like {@link #load}, and counts the work whether or not the schema is cached, so that the cache changes no verdict. */
+    /**
+     * Like {@link #load}, and charges the parsing to the check's work limit. It also charges for a cached schema, so
+     * that the result of the check does not depend on the cache.
+     */
     ParsedSchema load(RegistryState state, StoredSchema schema, CompatibilityCheck check) {
         Entry entry = entry(state, schema);
         check.addParse(entry.peakBytes());
@@ -120,7 +130,10 @@ public final class ParsedSchemas {
         }
     }
 
-    /** Parses a schema of a request, within {@link #work}. Its limit is a little lower, because the stored text may be longer. */
+    /**
+     * Parses the schema of a request. Call this only inside {@link #work}. The memory limit is a little lower than for
+     * stored schemas, because the text may grow when it is stored.
+     */
     ParsedSchema parse(RegistryState state, String context, SchemaContent content, SchemaParser.Mode mode) {
         return parse(
                 state, context, content, mode, new ParseBudget(maxParseBytes - maxParseBytes / 16, this::awaitTurn));
@@ -138,7 +151,7 @@ public final class ParsedSchemas {
         }
     }
 
-    /** Returns the texts of all direct and indirect references by name, each after those that it needs. */
+    /** Returns the texts of all direct and indirect references by name, dependencies first. */
     private static Map<String, String> referencedTexts(RegistryState state, String context, SchemaContent content) {
         Map<String, String> texts = new LinkedHashMap<>();
         collect(state, context, content, new HashSet<>(), texts);

@@ -16,7 +16,10 @@ import java.util.stream.Stream;
  */
 record RecordKey(Type type, String subject, int version) {
 
-    /** The key of the record that has the highest ids. Other registries skip NOOP records, and would stop at a type of our own. */
+    /**
+     * The key of the record that stores the highest schema ids. Its type is NOOP, because other registries skip such
+     * records but would fail at an unknown type.
+     */
     static final RecordKey HIGHEST_IDS = new RecordKey(Type.NOOP, "", 0);
 
     enum Type {
@@ -55,7 +58,7 @@ record RecordKey(Type type, String subject, int version) {
                 .map(type -> new RecordKey(type, subject, RegistryJson.integer(json, "version")));
     }
 
-    /** The same bytes as Confluent's registry writes. */
+    /** Returns the key as JSON, byte for byte as Confluent's registry writes it. */
     String text() {
         ObjectNode json = RegistryJson.object().put("keytype", type.name());
         if (!subject.isEmpty()) {
@@ -71,7 +74,10 @@ record RecordKey(Type type, String subject, int version) {
         return new RegistryRecord(text(), RegistryJson.text(value));
     }
 
-    /** Returns a tombstone for each spelling of this key in the topic. */
+    /**
+     * Returns tombstones for this key and for each of its other JSON spellings in the topic, because compaction
+     * compares keys as bytes.
+     */
     List<RegistryRecord> tombstones(RegistryState state) {
         return Stream.concat(state.otherSpellings(this).stream().sorted(), Stream.of(text()))
                 .map(key -> new RegistryRecord(key, null))

@@ -69,7 +69,8 @@ public final class RecordReplay {
     private static void setSchema(RegistryState state, RecordKey key, ObjectNode value, long timeMs) {
         String context = SubjectName.contextOf(key.subject()).intern();
         int id = RegistryJson.integer(value, "id");
-        state.raiseHighestId(context, id); // also if the rest is unreadable: records may have this id
+        // Reserve the id before parsing the rest, which may fail: records may already use this id.
+        state.raiseHighestId(context, id);
         SchemaContent content = SchemaContent.of(value);
         UUID implied = SchemaGuids.implied(content);
         List<UUID> guids = List.of(storedGuid(value).orElse(implied), implied, SchemaGuids.confluent(content, value));
@@ -78,7 +79,10 @@ public final class RecordReplay {
         state.put(key.subject(), key.version(), schema, value.path("deleted").asBoolean(), timeMs);
     }
 
-    /** Headers of existing records have the GUID that the schema's first registry gave it. */
+    /**
+     * Returns the GUID from the record's {@code md5} field, if it has one. That GUID must be kept, because headers of
+     * existing records refer to it.
+     */
     private static Optional<UUID> storedGuid(JsonNode value) {
         try {
             return Optional.of(Base64.getDecoder().decode(RegistryJson.string(value, "md5")))
@@ -109,7 +113,10 @@ public final class RecordReplay {
         return RecordKey.of(version).with(schema.content().addTo(value).put("deleted", version.deleted()));
     }
 
-    /** Raises the highest id of each context, and returns the record for that; empty if the state never had a schema. */
+    /**
+     * Skips {@code count} schema ids in each context, and returns the record that stores the new highest ids. Returns
+     * empty if the registry never had a schema.
+     */
     public static Optional<RegistryRecord> skippingIds(RegistryState state, int count) {
         new TreeMap<>(state.highestIds())
                 .forEach((context, id) ->
@@ -117,7 +124,10 @@ public final class RecordReplay {
         return state.highestIds().isEmpty() ? Optional.empty() : Optional.of(highestIds(state));
     }
 
-    /** Returns the record that keeps the highest ids when compaction removes their schemas. */
+    /**
+     * Returns the record that stores the highest id of each context, so that ids are not reused after compaction has
+     * removed their schemas.
+     */
     static RegistryRecord highestIds(RegistryState state) {
         ObjectNode value = RegistryJson.object();
         ObjectNode ids = value.putObject(HIGHEST_IDS);

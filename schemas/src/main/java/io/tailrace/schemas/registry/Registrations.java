@@ -14,7 +14,7 @@ import java.util.UUID;
 /** Requests with a schema in their body: register, look up, check compatibility. */
 final class Registrations {
 
-    /** The highest ids of all contexts must fit into one record. */
+    /** The maximum number of contexts. It is limited because one record stores the highest id of each. */
     private static final int MAX_CONTEXTS = 1_000;
 
     private Registrations() {}
@@ -57,7 +57,10 @@ final class Registrations {
                 SchemaBodies.registered(call, added, offer.isDescriptor()));
     }
 
-    /** A request with only metadata or rules applies them to the latest schema. */
+    /**
+     * Fills in the latest version's schema if the request has only metadata or rules. Returns any other request
+     * unchanged.
+     */
     private static ObjectNode withSchema(ObjectNode body, SubjectVersion latest) {
         boolean hasContract = body.hasNonNull(DataContract.METADATA) || body.hasNonNull(DataContract.RULE_SET);
         if (!hasContract
@@ -71,13 +74,16 @@ final class Registrations {
                 .addTo(body.deepCopy().without(List.of("schemaType", "references")));
     }
 
-    /** The version -1 replaces such a schema by one on whose message indexes all clients agree. */
+    /**
+     * Returns true if {@link ParsedSchema#hasLegacyIndexes} holds for a stored version. A registration with version -1
+     * then creates a new version, whose message indexes all clients interpret alike.
+     */
     private static boolean hasLegacyIndexes(RegistryCall call, SubjectVersion version) {
         try {
             return version.schema().type() == SchemaType.PROTOBUF
                     && call.parsed().load(call.state(), version.schema()).hasLegacyIndexes();
         } catch (RegistryException unusable) {
-            return false; // the compatibility check reports it
+            return false; // the compatibility check reports the unusable schema
         }
     }
 
@@ -139,7 +145,10 @@ final class Registrations {
         return problems;
     }
 
-    /** Stores a text as it was sent, because its GUID is the hash of that text. */
+    /**
+     * Builds the version for a registration in IMPORT mode. The schema's text normally stays as sent, because its GUID
+     * is the hash of that text.
+     */
     private static SubjectVersion imported(
             RegistryCall call, SchemaOffer offer, JsonNode body, int id, int wantedVersion) {
         String subject = call.subject();
@@ -169,7 +178,7 @@ final class Registrations {
         return new SubjectVersion(subject, version, schema, false, 0);
     }
 
-    /** Soft-deleted versions count. */
+    /** Returns the subject's next version number, which follows soft-deleted versions too. */
     private static int nextVersion(RegistryCall call) {
         List<SubjectVersion> all = call.state().versions(call.subject());
         return all.isEmpty() ? 1 : after(Lists.last(all).version(), "version");
@@ -192,7 +201,7 @@ final class Registrations {
         return RegistryDecision.respond(SchemaBodies.version(call, found));
     }
 
-    /** Compares as a registration would. */
+    /** Checks a schema against the subject's versions with the same rules as a registration, but stores nothing. */
     static RegistryDecision checkSubject(RegistryCall call) {
         call.require(RegistryRights.Operation.DESCRIBE);
         return check(call, call.state().liveVersions(call.subject()));

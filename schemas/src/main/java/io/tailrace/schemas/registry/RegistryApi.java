@@ -33,13 +33,13 @@ public final class RegistryApi {
         }
     }
 
-    /** Of a request beside its body and its response. */
+    /** The estimated heap of a request, without its body and its response. */
     private static final int REQUEST_BYTES = 16 * 1024;
 
-    /** A text exists as string, JSON and bytes. */
+    /** How many copies of a body are in memory at once: as a string, a JSON tree and bytes. */
     private static final int COPIES = 3;
 
-    /** Tools choose their features by the release of Confluent's API. */
+    /** The version of Confluent's API that the registry reports. Tools enable their features by it. */
     private static final String VERSION = "{\"version\":\"8.1.0\",\"commitId\":\"tailrace\"}";
 
     private final ParsedSchemas parsed;
@@ -85,7 +85,7 @@ public final class RegistryApi {
                 route("PUT /mode/*", SettingRequests::setMode),
                 route("DELETE /mode/*", SettingRequests::deleteMode),
                 route("GET /contexts", SubjectReads::contexts),
-                // New serializers ask this first, and stop at any other response.
+                // New serializers request this first, and fail unless they get a list.
                 route("GET /associations/resources/*/*", call -> RegistryDecision.respond("[]")),
                 route("GET /v1/metadata/version", call -> RegistryDecision.respond(VERSION)),
                 route("GET /v1/metadata/id", call -> identity(clusterId.get())));
@@ -121,13 +121,19 @@ public final class RegistryApi {
         return parsed.work(() -> route.handler().apply(call));
     }
 
-    /** Whether a successful response never changes, so that a node need not catch up before it. */
+    /**
+     * Returns true if the request reads a schema by id. A schema never changes, so a node that has it can respond
+     * without reading the latest records of {@code _schemas}.
+     */
     public static boolean readsSchemaById(RegistryRequest request) {
         List<String> path = request.path();
         return request.isGet() && path.size() == 3 && path.get(0).equals("schemas");
     }
 
-    /** Returns about the heap that the texts of a request and its response take. {@link ParsedSchemas} limits the heap for parsing. */
+    /**
+     * Estimates the heap for the bodies of a request and its response. {@link ParsedSchemas} limits the heap for
+     * parsing.
+     */
     public static long heapBytes(RegistryState state, RegistryRequest request) {
         List<String> path = pathInContext(request);
         long responseBytes = path.size() == 1 && request.isGet()
@@ -145,7 +151,10 @@ public final class RegistryApi {
                 .subList(namesContext(request) ? 2 : 0, request.path().size());
     }
 
-    /** A path may write a context as {@code .team}, {@code team} or {@code :.team:}. */
+    /**
+     * Returns the schema context that the request's path names, or the default context. The path may spell it
+     * {@code .team}, {@code team} or {@code :.team:}.
+     */
     private static String context(RegistryRequest request) {
         if (!namesContext(request)) {
             return SubjectName.DEFAULT_CONTEXT;

@@ -13,11 +13,11 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * One request on its way through a handler: its parameters, and the checks that all handlers share.
+ * A request as its handler sees it: its parameters, and the checks that all handlers share.
  *
- * @param context named by the path; the default one if none is
+ * @param context the schema context in the path, or the default context
  * @param places the variable segments of the path
- * @param capacityBytes the size beyond which the state takes no additions
+ * @param capacityBytes the size of the state beyond which additions are rejected
  */
 record RegistryCall(
         RegistryState state,
@@ -31,10 +31,13 @@ record RegistryCall(
     /** The version number for {@code latest}. */
     static final int LATEST = -1;
 
-    /** Below the default of {@code max.message.bytes}. */
+    /** The maximum size of a record in {@code _schemas}, which is below the default of {@code max.message.bytes}. */
     static final int MAX_RECORD_BYTES = 1_000_000;
 
-    /** The subject of the path, in its stored form. Without one: the context, as settings name it. */
+    /**
+     * Returns the subject in the path, qualified with its context. If the path has no subject, returns the name under
+     * which the context's own settings are stored.
+     */
     String subject() {
         return SubjectName.in(context, places.isEmpty() ? "" : places.get(0));
     }
@@ -122,14 +125,20 @@ record RegistryCall(
         }
     }
 
-    /** A client may read a version of a subject that it sees, and all that those versions reference: it needs them to decode records. */
+    /**
+     * Rejects the request unless the client may read this version. It may if it has DESCRIBE on the subject, or on a
+     * schema that references the version, because decoding needs the references.
+     */
     void requireReadable(String subject, int version) {
         if (!sees(subject) && !isReferenced(it -> it.subject().equals(subject) && it.version() == version)) {
             require(RegistryRights.Operation.DESCRIBE, subject);
         }
     }
 
-    /** Whether a visible version references a wanted one, directly or not. */
+    /**
+     * Returns true if a version that the client may read references, directly or not, a version that matches
+     * {@code wanted}.
+     */
     boolean isReferenced(Predicate<SubjectVersion> wanted) {
         Deque<StoredSchema> open = state.allVersions()
                 .filter(it -> !it.schema().references().isEmpty() && sees(it.subject()))
@@ -150,7 +159,7 @@ record RegistryCall(
         return false;
     }
 
-    /** Rejects an addition that the topic or the heap cannot take. */
+    /** Rejects a record that is too large for the topic, or that would exceed the registry's memory limit. */
     void requireRoom(RegistryRecord record) {
         int bytes = record.sizeBytes();
         if (bytes > MAX_RECORD_BYTES) {

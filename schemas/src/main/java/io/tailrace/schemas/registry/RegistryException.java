@@ -4,7 +4,7 @@ package io.tailrace.schemas.registry;
 /** A rejected request. It is an expected outcome, and has no stack trace. */
 public final class RegistryException extends RuntimeException {
 
-    /** Messages quote the client's text, which may be long. */
+    /** Longer messages are cut. They quote the client's text, which may be long. */
     private static final int MAX_MESSAGE_CHARS = 8_000;
 
     private final RegistryError error;

@@ -19,7 +19,10 @@ final class RegistryJson {
     private static final ObjectMapper MAPPER =
             new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
-    /** Far more than references, metadata and rules need. The tree of a longer body could fill a small heap. */
+    /**
+     * The maximum number of JSON tokens in a request. Real requests need far fewer, and the tree of a longer one could
+     * fill a small heap.
+     */
     private static final int MAX_REQUEST_TOKENS = 100_000;
 
     private static final ObjectMapper REQUESTS = new ObjectMapper(JsonFactory.builder()
@@ -88,7 +91,10 @@ final class RegistryJson {
         }
     }
 
-    /** Returns the same value with sorted keys, and without fields that are null or empty: clients differ in both. */
+    /**
+     * Returns a copy with sorted keys, and without null or empty fields, so that the JSON of different clients compares
+     * equal.
+     */
     static JsonNode canonical(JsonNode json) {
         if (json.isArray()) {
             ArrayNode items = array();

@@ -14,7 +14,7 @@ public record RegistryRecord(String key, @Nullable String value) {
 
     public static final String TOPIC = "_schemas";
 
-    /** At least the size in the log. */
+    /** Returns an upper bound for the record's size in the log. */
     int sizeBytes() {
         return 32 + key.getBytes(UTF_8).length + (value == null ? 0 : value.getBytes(UTF_8).length);
     }

@@ -12,7 +12,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTP request to the registry. Nodes forward it, so new components go at the end.
+ * An HTTP request to the registry. Nodes serialize it for each other, so new record components must be added at the
+ * end.
  *
  * @param path decoded segments, without empty ones
  * @param acceptsNewFields whether the client tolerates fields that it does not know; old Java clients fail on them
@@ -27,7 +28,8 @@ public record RegistryRequest(
     public static final String CLIENT_HEADER = "confluent-client-version";
 
     /**
-     * Returns the {@code query} of a request. The second value of a parameter {@code key} is under {@code key:1}, and so on.
+     * Builds the {@code query} map from a request's parameters. If a parameter {@code key} is repeated, its later
+     * values are stored under {@code key:1}, {@code key:2} and so on.
      *
      * @param client the value of {@link #CLIENT_HEADER}
      */
@@ -53,7 +55,10 @@ public record RegistryRequest(
                 .toList();
     }
 
-    /** Confluent's JavaScript client differs from its others: it does not count map entry types in a message index. */
+    /**
+     * Returns true for Confluent's JavaScript client. Unlike Confluent's other clients, it does not count map entry
+     * types in a Protobuf message index.
+     */
     boolean isFromJavaScript() {
         return query.getOrDefault(CLIENT, "").startsWith("javascript/");
     }
@@ -78,7 +83,9 @@ public record RegistryRequest(
         return method.equals("GET");
     }
 
-    /** Whether a repetition has the same response: a second deletion would find nothing. */
+    /**
+     * Returns true if a retry gets the same response. That is not so for a deletion, whose retry would find nothing.
+     */
     public boolean isRepeatable() {
         return !method.equals("DELETE");
     }

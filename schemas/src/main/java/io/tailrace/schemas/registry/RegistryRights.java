@@ -4,7 +4,7 @@ package io.tailrace.schemas.registry;
 /** What the client of a request may do. Rights on a subject are those on its topic ({@link SubjectName#topicOf}). */
 public interface RegistryRights {
 
-    /** For a request that another node has authorized. */
+    /** Allows everything. It is used for forwarded requests, which the first node has already authorized. */
     RegistryRights ALL = new RegistryRights() {
         @Override
         public boolean sees(String topic) {
@@ -22,7 +22,7 @@ public interface RegistryRights {
         }
     };
 
-    /** By the names of Kafka's ACLs. */
+    /** The operations, named as in Kafka's ACLs. */
     enum Operation {
         DESCRIBE,
         WRITE,

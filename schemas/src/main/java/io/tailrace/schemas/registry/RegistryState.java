@@ -23,14 +23,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RegistryState {
 
-    /** Estimates of the heap that an entry takes beside its texts. */
+    /** The estimated heap overhead of a schema and of any other entry, without their texts. */
     private static final int SCHEMA_BYTES = 400;
 
     private static final int ENTRY_BYTES = 160;
 
     private record Id(String context, int id) {}
 
-    /** Each entry has at least one version, except while its first is added. */
+    /** The versions by subject. A subject is never empty, except briefly while its first version is added. */
     private final Map<String, SubjectVersions> subjects = new ConcurrentHashMap<>();
 
     private final Map<Id, StoredSchema> byId = new ConcurrentHashMap<>();
@@ -39,26 +39,29 @@ public final class RegistryState {
     /** The subject that each alias stands for. */
     private final Map<String, String> aliases = new ConcurrentHashMap<>();
 
-    /** By context. An entry never falls and is never removed. */
+    /** The highest schema id of each context. An entry never decreases and is never removed. */
     private final Map<String, Integer> highestIds = new ConcurrentHashMap<>();
 
     /** Values of the CONFIG, MODE and DELETE_SUBJECT records. */
     private final Map<RecordKey, String> values = new ConcurrentHashMap<>();
 
-    /** Keys as other writers have spelled them. Compaction compares bytes, so each spelling needs a tombstone of its own. */
+    /**
+     * For each key, the other JSON spellings with which other registries have written it to the topic. Compaction
+     * compares bytes, so each spelling needs its own tombstone.
+     */
     private final Map<RecordKey, Set<String>> spellings = new ConcurrentHashMap<>();
 
     private final AtomicLong sizeBytes = new AtomicLong();
     private final AtomicInteger largestBytes = new AtomicInteger();
 
-    /** See {@link SchemaLookup#byId}. */
+    /** Finds the schema with this id, even if it is soft-deleted. A subject without a context searches all contexts. */
     public Optional<StoredSchema> byId(String subject, int id) {
         Optional<StoredSchema> own = inContext(SubjectName.contextOf(subject), id);
         if (SubjectName.isQualified(subject)
                 || (own.isPresent() && (highestIds.size() == 1 || isOf(subject, own.get())))) {
             return own;
         }
-        // Several contexts may have this id: one that has it under the subject comes first.
+        // Several contexts may have a schema with this id. Prefer the one that is registered under the subject.
         List<StoredSchema> all = contexts().stream()
                 .flatMap(context -> inContext(context, id).stream())
                 .toList();
@@ -143,12 +146,12 @@ public final class RegistryState {
         return byId.isEmpty();
     }
 
-    /** About the heap that the state takes. */
+    /** Returns the estimated heap size of the state. */
     public long sizeBytes() {
         return sizeBytes.get();
     }
 
-    /** Of the largest schema so far. */
+    /** Returns the size of the largest schema that the state has held. */
     public int largestBytes() {
         return largestBytes.get();
     }
@@ -237,7 +240,7 @@ public final class RegistryState {
         }
     }
 
-    /** Notes whether the topic has a record under another spelling of a key. */
+    /** Records whether the topic has a record whose key is this other JSON spelling of {@code key}. */
     void setSpelling(RecordKey key, String spelling, boolean isPresent) {
         Set<String> all = new HashSet<>(otherSpellings(key));
         if (isPresent ? all.add(spelling) : all.remove(spelling)) {

@@ -8,15 +8,21 @@ import io.tailrace.schemas.SchemaType;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Schemas and lists as responses have them. */
+/** Builds the response bodies for schemas and lists. */
 final class SchemaBodies {
 
-    /** A list may have this length, or a third of the registry's capacity if that is more. A client pages through a longer one. */
+    /**
+     * The maximum length of a list response; a third of the registry's capacity applies if that is more. Clients must
+     * page through a longer list.
+     */
     static final int LIST_CHARS = 4 << 20;
 
     private SchemaBodies() {}
 
-    /** A client that has sent a descriptor gets one back, because it caches the response and decodes records with it. */
+    /**
+     * Builds the response to a registration. A client that sent a Protobuf descriptor gets a descriptor back, because
+     * it caches the response and decodes records with it.
+     */
     static ObjectNode registered(RegistryCall call, SubjectVersion version, boolean asDescriptor) {
         ObjectNode json = RegistryJson.object().put("id", version.schema().id());
         if (call.request().acceptsNewFields()) {
@@ -50,7 +56,7 @@ final class SchemaBodies {
         return schema.content().addTo(json).put("schema", text(call, schema));
     }
 
-    /** Returns the text in the format that a read asks for. */
+    /** Returns the schema's text in the form that the request's {@code format} parameter selects. */
     static String text(RegistryCall call, StoredSchema schema) {
         String format = call.parameter("format");
         if (format.equals("serialized") && schema.type() == SchemaType.PROTOBUF) {

@@ -12,16 +12,16 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * All that makes two schemas equal.
+ * The parts of a schema that determine its identity.
  *
  * @param metadata canonical JSON; empty for none
- * @param ruleSet likewise; the registry stores rules, and clients run them
+ * @param ruleSet canonical JSON; empty for none. The registry only stores rules, and clients run them
  */
 record SchemaContent(SchemaType type, String text, List<SchemaReference> references, String metadata, String ruleSet) {
 
     private static final Pattern NUMBERED = Pattern.compile("\\b(\\w++) = (\\d++)");
 
-    /** Reads the fields that requests and records share. */
+    /** Reads a schema's content from the JSON of a request or of a record in {@code _schemas}. */
     static SchemaContent of(JsonNode json) {
         if (!json.path("schema").isTextual()) {
             throw RegistryError.INVALID_SCHEMA.because("The field 'schema' must have the schema as a string");
@@ -57,7 +57,10 @@ record SchemaContent(SchemaType type, String text, List<SchemaReference> referen
         return canonical.isObject() && !canonical.isEmpty() ? RegistryJson.text(canonical) : "";
     }
 
-    /** Adds the fields that responses and records share. Avro has no {@code schemaType}: old clients expect none. */
+    /**
+     * Adds this content to the JSON of a response or record. It omits {@code schemaType} for Avro, as old clients
+     * expect.
+     */
     ObjectNode addTo(ObjectNode json) {
         if (type != SchemaType.AVRO) {
             json.put("schemaType", type.name());
@@ -86,7 +89,10 @@ record SchemaContent(SchemaType type, String text, List<SchemaReference> referen
         return new SchemaContent(type, text, references, otherMetadata, otherRuleSet);
     }
 
-    /** Returns a hash of the names and numbers in a Protobuf text. It is equal for all layouts of a schema, and needs no parser. */
+    /**
+     * Returns a hash of the field names and numbers in a Protobuf text. It does not depend on formatting, and needs no
+     * parser.
+     */
     int fingerprint() {
         return NUMBERED.matcher(text)
                 .results()
@@ -97,7 +103,7 @@ record SchemaContent(SchemaType type, String text, List<SchemaReference> referen
                 .sum();
     }
 
-    /** About the heap that it takes. */
+    /** Returns the estimated heap size of this content. */
     int sizeBytes() {
         int texts = text.length() + metadata.length() + ruleSet.length();
         return texts

@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/** Computes GUIDs: the MD5 of a schema's text, references, metadata and rules. A GUID names a schema; equality is checked on the content. */
+/**
+ * Computes GUIDs: the MD5 of a schema's text, references, metadata and rules. GUIDs serve only for lookup; equality is
+ * decided by comparing the content.
+ */
 final class SchemaGuids {
 
     private final MessageDigest md5;
@@ -34,7 +37,10 @@ final class SchemaGuids {
         }
     }
 
-    /** Returns the GUID of a record without the field {@code md5}, as all releases compute it. It hashes metadata and rules as JSON. */
+    /**
+     * Computes the GUID of a schema whose record in {@code _schemas} has no {@code md5} field. Metadata and rules are
+     * hashed as JSON text. All releases must compute the same value.
+     */
     static UUID implied(SchemaContent content) {
         SchemaGuids hash = new SchemaGuids(content);
         hash.add(content.metadata());
@@ -45,7 +51,8 @@ final class SchemaGuids {
     /**
      * Returns the GUID that Confluent's registry computes. It hashes the keys and values of metadata and rules.
      *
-     * @param json a record or request with these fields: an empty object counts, which the content does not keep
+     * @param json the original record or request. It is needed because an empty metadata or rules object changes the
+     *     hash, and {@code content} omits such objects
      */
     static UUID confluent(SchemaContent content, JsonNode json) {
         SchemaGuids hash = new SchemaGuids(content);
@@ -77,7 +84,7 @@ final class SchemaGuids {
         }
     }
 
-    /** Adds a text, a set of texts, or a map of either. */
+    /** Feeds a string, a set or a map into the hash, in sorted order. */
     private void addSorted(JsonNode value) {
         if (value.isObject()) {
             value.propertyStream().sorted(Map.Entry.comparingByKey()).forEach(entry -> {

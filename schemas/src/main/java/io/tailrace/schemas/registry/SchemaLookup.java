@@ -8,10 +8,10 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The schemas that one node knows, for code that decodes or checks records. Any thread; only {@link #parseNow} takes long.
+ * The schemas that one node knows, for code that decodes or checks records. Thread-safe; only {@link #parseNow} blocks.
  *
- * <p>A node follows the topic {@code _schemas}, so it may miss a schema that another node has just registered. After a miss, call {@link #catchUp} and look again.
- * Stages complete on any thread.
+ * <p>A node follows the topic {@code _schemas}, so it may miss a schema that another node has just registered. After a
+ * miss, call {@link #catchUp} and look again. Stages complete on any thread.
  */
 public interface SchemaLookup {
 
@@ -30,10 +30,13 @@ public interface SchemaLookup {
     /** Whether a version of the subject has this id and is not deleted. */
     boolean belongsTo(String subject, int id);
 
-    /** The same for a GUID. */
+    /** Returns true if a version of the subject has this GUID and is not deleted. */
     boolean belongsTo(String subject, UUID guid);
 
-    /** Returns the subjects that have this schema, also as a soft-deleted version, and their aliases. Goes through all subjects: keep the result. */
+    /**
+     * Returns the subjects that have this schema, also as a soft-deleted version, and their aliases. It scans all
+     * subjects, so callers should cache the result.
+     */
     List<String> subjectsOf(StoredSchema schema);
 
     /** Whether the node knows no schema. */

@@ -14,27 +14,27 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** The schema in the body of a request, parsed. It finds the stored schemas that are the same. */
+/** The parsed schema of a request. It can search the registry for a stored schema that is equal to it. */
 final class SchemaOffer {
 
-    /** How many stored schemas are parsed to find one that is stored in another form. */
+    /** The maximum number of stored schemas to parse when searching for an equal schema with different formatting. */
     private static final int MAX_CANDIDATES = 100;
 
     private final RegistryCall call;
     private final JsonNode body;
     private final String context;
 
-    /** With the client's text. */
+    /** The schema with its text exactly as the client sent it. */
     private final SchemaContent sent;
 
-    /** With the text that would be stored. */
+    /** The schema with its text as the registry would store it. */
     private final SchemaContent content;
 
     private final ParsedSchema parsed;
     private final Map<List<Boolean>, String> identities = new HashMap<>();
     private final boolean normalizes;
 
-    /** True if the client's message indexes skip Protobuf's map entry types. */
+    /** True if the client does not count the implicit entry types of Protobuf maps when it computes message indexes. */
     private final boolean skipsMapEntries;
 
     /** Parses without validation: a client must be able to find an old schema that is invalid today. */
@@ -49,8 +49,8 @@ final class SchemaOffer {
         this.parsed = call.parsed().parse(call.state(), context, sent, SchemaParser.Mode.LENIENT);
         this.normalizes =
                 call.flag(SubjectSettings.NORMALIZE) || call.settings().isSet(SubjectSettings.NORMALIZE);
-        // Java's serializer sends a text, and skips the entry types if it asks for normalization. JavaScript's always
-        // skips them.
+        // Clients differ in whether they count map entry types in message indexes. Java's serializer, which sends a
+        // text, skips them if it requests normalization. JavaScript's, which sends a descriptor, always skips them.
         this.skipsMapEntries =
                 isDescriptor() ? call.request().isFromJavaScript() : call.flag(SubjectSettings.NORMALIZE);
         if (normalizes) {
@@ -74,12 +74,18 @@ final class SchemaOffer {
         return parsed;
     }
 
-    /** A descriptor in base64 has full type names, whatever its source file had. Only its normal form matches the text of that file. */
+    /**
+     * Returns true if the client sent a base64 Protobuf descriptor. A descriptor always has fully qualified type names,
+     * so it matches its source file only after normalization.
+     */
     boolean isDescriptor() {
         return sent.type() == SchemaType.PROTOBUF && sent.text().indexOf(' ') < 0;
     }
 
-    /** See {@link StoredSchema#countsMapEntries}. */
+    /**
+     * Returns true if this Protobuf schema declares a map before a nested message, and the client counts the map's
+     * implicit entry type in its message indexes.
+     */
     boolean countsMapEntries() {
         return !skipsMapEntries && hasEntryBeforeMessage();
     }
@@ -121,7 +127,10 @@ final class SchemaOffer {
         }
     }
 
-    /** Returns the content of a new version: metadata and rules that the request omits come from the latest version, and the settings add theirs. */
+    /**
+     * Returns the content to store for a new version. It inherits metadata and rules from the latest version if the
+     * request omits them, and then applies the subject's defaults and overrides.
+     */
     SchemaContent inherited() {
         List<SubjectVersion> live = call.state().liveVersions(call.subject());
         SchemaContent latest =
@@ -132,7 +141,9 @@ final class SchemaOffer {
         return DataContract.withSettings(own, call.settings().config());
     }
 
-    /** Returns the newest of these versions that has the schema, for a registration. */
+    /**
+     * Returns the newest of these versions that equals the request's schema, in which case a registration adds nothing.
+     */
     Optional<SubjectVersion> findRegistered(List<SubjectVersion> versions) {
         boolean mustInherit =
                 call.settings().addsToContract() && call.settings().mode() != SubjectSettings.Mode.IMPORT;
@@ -140,8 +151,8 @@ final class SchemaOffer {
     }
 
     /**
-     * Returns the newest of these versions that has the schema, for a lookup. A client that sends a descriptor and asks for normalization also
-     * finds the file that it was compiled from, as at Confluent, even if their message indexes differ.
+     * Returns the newest of these versions that equals the request's schema, for a lookup. As in Confluent's registry,
+     * a descriptor sent with normalization also matches its source file, even if their message indexes differ.
      */
     Optional<SubjectVersion> lookUp(List<SubjectVersion> versions) {
         Optional<SubjectVersion> found = findAsSent(versions, false).or(() -> findInherited(versions));
@@ -150,7 +161,10 @@ final class SchemaOffer {
                 : found;
     }
 
-    /** A request without metadata or rules matches a version that has some. */
+    /**
+     * Returns the newest of these versions that equals the schema as the client sent it. Metadata and rules are
+     * compared only if the request has them.
+     */
     private Optional<SubjectVersion> findAsSent(List<SubjectVersion> versions, boolean ignoresIndexes) {
         boolean keepsIndexes = !skipsMapEntries || !hasEntryBeforeMessage();
         Optional<SubjectVersion> exact = Lists.reversed(versions).stream()
@@ -196,28 +210,35 @@ final class SchemaOffer {
                 && (isInlined(schema) || sorted(schema.references()).equals(sorted(content.references())));
     }
 
-    /** Java's serializers send an Avro schema with its referenced types in place. */
+    /**
+     * Returns true if the request may be this stored Avro schema with its references inlined, as Java's serializers
+     * send it.
+     */
     private boolean isInlined(StoredSchema schema) {
         return schema.type() == SchemaType.AVRO
                 && content.references().isEmpty()
                 && !schema.references().isEmpty();
     }
 
-    /** Another registry or an earlier release may have printed the stored text. */
+    /**
+     * Returns true if a stored schema equals the request's schema except for formatting. Another registry or an earlier
+     * release may have printed it differently.
+     */
     private boolean isOtherFormOf(StoredSchema schema, boolean ignoresIndexes) {
         try {
             ParsedSchema other = call.parsed().load(call.state(), schema);
             if (isInlined(schema)) {
                 return other.inlinedText().equals(parsed.inlinedText());
             }
-            // Where it is unknown how a schema's writers count, each of them keeps its id.
+            // Ignore differences in message indexes if it is unknown whether the stored schema's producers count map
+            // entry types. All such producers then still get the existing id.
             boolean renumbers = ignoresIndexes
                     || other.hasLegacyIndexes()
                     || (skipsMapEntries && isDescriptor() && !schema.countsMapEntries());
             boolean normalize = normalizes || isDescriptor();
             return other.identity(normalize, renumbers).equals(identity(normalize, renumbers || skipsMapEntries));
         } catch (RegistryException | InvalidSchemaException unusable) {
-            return false; // the offered schema parses, so it is another one
+            return false; // The stored schema is invalid and the request's is valid, so they differ
         }
     }
 

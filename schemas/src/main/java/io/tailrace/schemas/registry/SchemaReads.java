@@ -8,7 +8,10 @@ import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Requests that read a schema by its id or GUID. A client may read a schema if it may read a version that has it. */
+/**
+ * Requests that read a schema by its id or GUID. A client may read a schema if it may read any subject version with
+ * that schema.
+ */
 final class SchemaReads {
 
     private SchemaReads() {}
@@ -85,7 +88,7 @@ final class SchemaReads {
         }
         SubjectVersion hidden =
                 call.state().allVersions().filter(hasIt).findFirst().orElseThrow(() -> notFound(call));
-        // The audit log gets the topic; the client must not learn its name.
+        // The denial is audited with the topic's name, but the error must not reveal that name to the client.
         if (!call.rights().may(RegistryRights.Operation.DESCRIBE, SubjectName.topicOf(hidden.subject()))) {
             throw RegistryError.FORBIDDEN.because("Reading schema "
                     + call.places().get(0) + " needs the permission DESCRIBE on the topic of a subject that has it");

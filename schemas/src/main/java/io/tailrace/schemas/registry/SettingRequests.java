@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** {@code /config} and {@code /mode}, of a subject or a whole context. */
+/** Handles the requests to {@code /config} and {@code /mode}, for a subject or a whole context. */
 final class SettingRequests {
 
     private static final String MODE = "mode";
@@ -77,13 +77,14 @@ final class SettingRequests {
                 case SubjectSettings.ALIAS, SubjectSettings.GROUP -> changes.put(name, RegistryJson.string(body, name));
                 case SubjectSettings.POLICY ->
                     policy(RegistryJson.string(body, name)).ifPresent(policy -> changes.put(name, policy));
-                case "subject" -> {} // the path names it
+                case "subject" -> {} // ignored, because the path names the subject
                 default -> {
                     if (DataContract.SETTINGS.contains(name)) {
                         require(value.isObject(), "The setting '" + name + "' must be an object");
                         changes.set(name, RegistryJson.canonical(value));
                     } else {
-                        // Clients send the settings that they know with empty values.
+                        // Clients send all settings that they know, even unused ones. So an unsupported setting is
+                        // accepted if its value is empty or false.
                         boolean isEmpty = value.isContainerNode()
                                 ? value.isEmpty()
                                 : value.asText().isEmpty() || value.asText().equals("false");
@@ -128,7 +129,7 @@ final class SettingRequests {
         }
     }
 
-    /** Returns the configuration that applied before. */
+    /** Deletes the configuration of a subject or context. The response has the configuration that applied before. */
     static RegistryDecision deleteConfig(RegistryCall call) {
         requireRightToChange(call);
         call.settings().requireWritable();
@@ -171,7 +172,7 @@ final class SettingRequests {
         return call.state().allVersions().anyMatch(it -> !it.deleted() && SubjectName.covers(scope, it.subject()));
     }
 
-    /** Returns the mode that applied before. */
+    /** Deletes the mode of a subject or context. The response has the mode that applied before. */
     static RegistryDecision deleteMode(RegistryCall call) {
         requireRightToChange(call);
         return remove(
@@ -203,14 +204,20 @@ final class SettingRequests {
         return RegistryDecision.respond(body);
     }
 
-    /** The start of a record's value. */
+    /**
+     * Returns a new JSON object with the request's subject, if any. The caller adds the fields of a CONFIG or MODE
+     * record.
+     */
     private static ObjectNode named(RegistryCall call) {
         return call.subject().isEmpty()
                 ? RegistryJson.object()
                 : RegistryJson.object().put("subject", call.subject());
     }
 
-    /** Checks the right to read, and returns whether wider scopes count. */
+    /**
+     * Checks that the client may read the settings. Returns true if the response should include settings inherited from
+     * the context or the whole registry.
+     */
     private static boolean readsInherited(RegistryCall call) {
         if (!isOfContext(call)) {
             call.require(RegistryRights.Operation.DESCRIBE);

@@ -16,14 +16,15 @@ public final class StoredSchema {
     private final boolean countsMapEntries;
     private final SchemaContent content;
 
-    /** How many versions have it; only the thread that changes the state uses this. */
+    /** The number of subject versions that have this schema. Only the thread that changes the state uses it. */
     private int uses;
 
-    /** Computed on first use; 0 until then. */
+    /** The cached hash of the content's Protobuf fields; 0 until its first use. */
     private volatile int fingerprint;
 
     /**
-     * @param guids the one that responses have, then others that headers of records may have
+     * @param guids first the GUID that the registry reports, then alternative GUIDs by which record headers may refer
+     *     to this schema
      * @param countsMapEntries see {@link #countsMapEntries}
      */
     StoredSchema(String context, int id, List<UUID> guids, SchemaContent content, boolean countsMapEntries) {
@@ -34,7 +35,7 @@ public final class StoredSchema {
         this.content = content;
     }
 
-    /** Such as {@code .team}; {@code .} for the default context. */
+    /** Returns the schema's context, such as {@code .team}, or {@code .} for the default context. */
     public String context() {
         return context;
     }
@@ -47,14 +48,18 @@ public final class StoredSchema {
         return guids.get(0);
     }
 
-    /** Registries and releases differ in how they hash metadata and rules, so a schema with either has several GUIDs. */
+    /**
+     * Returns all GUIDs of this schema. A schema with metadata or rules has several, because registries and releases
+     * hash these differently.
+     */
     public List<UUID> guids() {
         return guids;
     }
 
     /**
-     * Returns true if a map's entry type precedes a nested message, and the schema's writers are known to count it. That is unknown for a schema
-     * that another registry or an earlier release has stored.
+     * Returns true if this Protobuf schema declares a map before a nested message, and its producers are known to count
+     * the map's implicit entry type in their message indexes. Returns false if another registry or an earlier release
+     * stored the schema, because nothing is then known about its producers.
      */
     boolean countsMapEntries() {
         return countsMapEntries;

@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Soft deletion hides versions and keeps their ids readable. Permanent deletion may follow; it never frees an id. */
+/**
+ * Handles the deletion of subjects and versions. A soft deletion hides versions, but their schemas stay readable by id.
+ * A permanent deletion may follow; ids are never reused.
+ */
 final class SubjectDeletions {
 
     private SubjectDeletions() {}
@@ -60,7 +63,10 @@ final class SubjectDeletions {
                 "DELETE_VERSION", call.subject(), List.of(RecordReplay.recordOf(version.softDeleted())), number);
     }
 
-    /** The highest ids come first: compaction may remove the schemas as soon as their tombstones are in the log. */
+    /**
+     * Returns the records that delete versions permanently. The record with the highest schema ids precedes the
+     * tombstones, because compaction may remove the schemas as soon as these are in the log.
+     */
     private static List<RegistryRecord> remove(RegistryCall call, List<SubjectVersion> versions) {
         requireUnreferenced(call, versions, true);
         List<RegistryRecord> records = new ArrayList<>();
@@ -78,7 +84,10 @@ final class SubjectDeletions {
         return records;
     }
 
-    /** A soft-deleted schema still decodes records, so its references must not be deleted permanently. */
+    /**
+     * Rejects the deletion of versions that another schema references. For a permanent deletion, references from
+     * soft-deleted schemas count too, because these still decode records.
+     */
     private static void requireUnreferenced(RegistryCall call, List<SubjectVersion> targets, boolean permanent) {
         List<SubjectVersion> users = call.state()
                 .allVersions()

@@ -15,7 +15,10 @@ public final class SubjectName {
 
     private SubjectName() {}
 
-    /** Returns the topic that grants the rights on a subject: the name without context, and without {@code -key} or {@code -value}. */
+    /**
+     * Returns the topic whose ACLs apply to a subject: the subject's name without its context, and without {@code -key}
+     * or {@code -value}.
+     */
     public static String topicOf(String subject) {
         String name = plain(subject);
         return name.endsWith("-value") || name.endsWith("-key") ? name.substring(0, name.lastIndexOf('-')) : name;
@@ -33,7 +36,7 @@ public final class SubjectName {
         return subject.startsWith(QUALIFIER);
     }
 
-    /** Returns the name within the context; empty if the subject stands for a whole context. */
+    /** Returns a subject's name without its context prefix; empty if the name consists of a context only. */
     static String plain(String subject) {
         if (!isQualified(subject)) {
             return subject;
@@ -42,13 +45,16 @@ public final class SubjectName {
         return end < 0 ? "" : subject.substring(end + 1);
     }
 
-    /** Returns the stored form of a name. A name without a context gets the given one. */
+    /**
+     * Returns a subject's name with its context prefix, which the default context omits. {@code context} applies if the
+     * name has no prefix.
+     */
     static String in(String context, String subject) {
         String own = isQualified(subject) ? contextOf(subject) : context;
         return own.equals(DEFAULT_CONTEXT) ? plain(subject) : ":" + own + ":" + plain(subject);
     }
 
-    /** Whether a scope is this subject or its whole context. */
+    /** Returns true if {@code scope} names this subject, or the context that contains it. */
     static boolean covers(String scope, String subject) {
         return plain(scope).isEmpty() ? contextOf(scope).equals(contextOf(subject)) : scope.equals(subject);
     }

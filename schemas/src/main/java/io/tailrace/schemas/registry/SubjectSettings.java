@@ -25,12 +25,12 @@ record SubjectSettings(RegistryState state, String subject) {
     enum Mode {
         READWRITE,
         READONLY,
-        /** Read-only, whatever the subjects below have set. */
+        /** Read-only for all subjects in this scope, even those that have a mode of their own. */
         READONLY_OVERRIDE,
         IMPORT
     }
 
-    /** The widest first. */
+    /** Returns the scopes from which the subject gets its settings, the widest first. */
     private Stream<String> scopes() {
         return Stream.of(ALL_CONTEXTS, SubjectName.in(SubjectName.contextOf(subject), ""), subject);
     }
@@ -46,7 +46,7 @@ record SubjectSettings(RegistryState state, String subject) {
         });
     }
 
-    /** Each field from the narrowest scope that sets it. */
+    /** Returns the effective configuration. Each field comes from the narrowest scope that sets it. */
     ObjectNode config() {
         ObjectNode merged = RegistryJson.object().put(LEVEL, CompatibilityLevel.BACKWARD.name());
         scopes().forEach(scope -> config(scope).ifPresent(merged::setAll));
@@ -65,7 +65,10 @@ record SubjectSettings(RegistryState state, String subject) {
         return new CompatibilityCheck(config().path(POLICY).asText().equals("LENIENT"), isSet(PROVE));
     }
 
-    /** Without the setting, only JSON Schemas are checked against their specification, as at Confluent. */
+    /**
+     * Returns true if new schemas of this type are checked against their specification. By default only JSON Schemas
+     * are, as in Confluent's registry.
+     */
     boolean validates(SchemaType type) {
         return config().path(VALIDATE).asBoolean(type == SchemaType.JSON);
     }
@@ -81,7 +84,10 @@ record SubjectSettings(RegistryState state, String subject) {
         return mode(subject);
     }
 
-    /** An unknown mode in a copied topic counts as read-only. */
+    /**
+     * Returns the mode that is set on a scope, if any. An unknown mode, which another registry may have written, counts
+     * as read-only.
+     */
     private Optional<Mode> mode(String scope) {
         return state.value(RecordKey.mode(scope))
                 .map(value -> modeNamed(RegistryJson.parse(value).path("mode").asText())

@@ -6,7 +6,7 @@ package io.tailrace.schemas.registry;
  *
  * @param subject with its context, unless that is the default one
  * @param deleted whether it is soft-deleted
- * @param timeMs of its last record
+ * @param timeMs the timestamp of the version's last record in {@code _schemas}
  */
 public record SubjectVersion(String subject, int version, StoredSchema schema, boolean deleted, long timeMs) {
 
@@ -21,7 +21,7 @@ public record SubjectVersion(String subject, int version, StoredSchema schema, b
                         && SubjectName.in(schema.context(), it.subject()).equals(other.subject));
     }
 
-    /** As messages name it. */
+    /** Describes this version for error messages. */
     String label() {
         return "version " + version + " of subject '" + subject + "'";
     }

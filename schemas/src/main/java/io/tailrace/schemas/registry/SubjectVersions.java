@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
 /** The versions of one subject. A change takes logarithmic time, so that a long history loads quickly. Thread-safe. */
 final class SubjectVersions {
 
-    /** All versions share this instance of the name. */
+    /** The subject's name. All versions share this string, to save memory. */
     private final String subject;
 
     private final NavigableMap<Integer, SubjectVersion> live = new TreeMap<>();
     private final NavigableMap<Integer, SubjectVersion> deleted = new TreeMap<>();
 
-    /** Built by the first reader after a change. Later readers take no lock. */
+    /** The cached list of versions; null after a change, until the next read. Reading it needs no lock. */
     private volatile @Nullable List<SubjectVersion> snapshot;
 
     SubjectVersions(String subject) {
@@ -51,7 +51,7 @@ final class SubjectVersions {
         return live.isEmpty() && deleted.isEmpty();
     }
 
-    /** Returns the version that is replaced. */
+    /** Adds or replaces a version. Returns the replaced version, or null. */
     synchronized @Nullable SubjectVersion put(int version, StoredSchema schema, boolean isDeleted, long timeMs) {
         SubjectVersion replaced = remove(version);
         (isDeleted ? deleted : live).put(version, new SubjectVersion(subject, version, schema, isDeleted, timeMs));
