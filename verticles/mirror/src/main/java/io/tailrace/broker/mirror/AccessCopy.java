@@ -36,13 +36,14 @@ import org.apache.kafka.common.requests.DescribeAclsResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies rules and quotas, and lists the users that this cluster lacks: no request returns a password.
+ * Copies ACLs and quotas from the source cluster. Users cannot be copied, because no request returns a password, so it
+ * lists the missing ones.
  *
- * <p>A rule or quota that the source removes is removed here too, if this node has seen it at the source. Other rules are kept, and listed
- * in the notes.
+ * <p>An ACL or quota that the source removes is removed here too, if this node has seen it at the source. Those that
+ * exist only here are kept, and reported to the operator.
  */
 final class AccessCopy {
-    /** @param entity names by type; empty for the default */
+    /** @param entity the entity's name for each entity type, such as user; an empty value selects the default entity */
     private record Quota(Map<String, Optional<String>> entity, String key) {
         String owner() {
             return entity.entrySet().stream()
@@ -61,7 +62,10 @@ final class AccessCopy {
         this.own = own;
     }
 
-    /** Copies the parts that are not skipped. The future never fails; failures become notes. */
+    /**
+     * Copies ACLs and quotas unless {@code --skip} names them, and compares the users. The future never fails; failures
+     * are added to {@code notes}.
+     */
     Future<?> run(MirrorNotes notes) {
         Future<?> skipped = Future.succeededFuture();
         return Future.all(
@@ -120,7 +124,7 @@ final class AccessCopy {
                 .mapEmpty();
     }
 
-    /** Returns the rules of a cluster, or empty if it has no authorizer. */
+    /** Returns the ACLs of a cluster, or empty if it has no authorizer. */
     private static Future<Optional<Set<AclBinding>>> rules(MirrorSide side) {
         DescribeAclsRequestData all =
                 new DescribeAclsRequest.Builder(AclBindingFilter.ANY).build().data();

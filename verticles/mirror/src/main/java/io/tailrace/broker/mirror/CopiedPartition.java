@@ -15,7 +15,10 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** The copying state of one partition, in one leader epoch of this node. It is either fetched, or waits for {@link RecordCopier} to locate it. */
+/**
+ * The state of copying one partition, valid for one local leader epoch. Fetching starts once {@link RecordCopier} has
+ * looked up the partition's leader at the source and the end of the local log.
+ */
 final class CopiedPartition {
     final TopicImage topic;
     final PartitionKey key;
@@ -23,7 +26,9 @@ final class CopiedPartition {
     /** The leader epoch in this cluster. The shard rejects appends from another epoch, in which the log may have been truncated. */
     final int leaderEpoch;
 
-    /** True if the source's leader and the log's position are known. */
+    /**
+     * True if the partition's leader at the source and the end of the local log are known, so that it can be fetched.
+     */
     boolean isLocated;
 
     /** True while a fetch for this partition is in flight. */
@@ -40,22 +45,34 @@ final class CopiedPartition {
     /** The source's log start offset, if the source has deleted the records that this copy needs next; else -1. */
     long skipTo = -1;
 
-    /** False while the source cannot compare the last epoch, as after it has deleted that epoch's records. */
+    /**
+     * Whether fetches send the log's last epoch, with which the source detects divergence. False after an out-of-range
+     * fetch, because the source may have deleted that epoch's records.
+     */
     boolean comparesEpoch = true;
 
     boolean isOutOfRange;
 
-    /** The point to which the log must be truncated before the next fetch. */
+    /** The epoch and offset to which the local log must be truncated before the next fetch, or null. */
     @Nullable
     EpochEnd diverging;
 
-    /** The round in which the partition last got records. Fetches list such partitions last, so that none starves. */
+    /**
+     * The number of the last fetch that returned records for this partition. Requests list recently served partitions
+     * last, so that none starves.
+     */
     long lastServedRound;
 
-    /** When the log was last empty or had all of the source's records; earlier if that is not known. Tombstones that it needs are younger. */
+    /**
+     * The last time at which the local log was known to be empty or caught up. Any tombstone that it still needs from
+     * the source was written after this time.
+     */
     long completeAtMs;
 
-    /** The log's last batch, until the source has returned the same one. No records are appended before that. */
+    /**
+     * The local log's last batch, until a fetch has confirmed that the source has the same batch. No records are
+     * appended before that.
+     */
     @Nullable
     BatchIdentity unverifiedBatch;
 
@@ -65,16 +82,16 @@ final class CopiedPartition {
     /** The reason of the last failure; empty while copying works. */
     private String failure = "";
 
-    /** The halt that the metadata has. */
+    /** The reason for which copying is halted according to the cluster metadata, or null. */
     private @Nullable Halt storedHalt;
 
-    /** The source's end that the metadata has, or -1. */
+    /** The source's end offset as stored in the cluster metadata, or -1. */
     private long storedSourceEnd = -1;
 
-    /** A halt that this node has found, until the metadata has it. */
+    /** A reason to halt copying that this node has detected, and that is not stored in the cluster metadata yet. */
     private @Nullable Halt foundHalt;
 
-    /** True if the logs agree again, so that the mark {@link Halt#TRUNCATING} can be removed. */
+    /** True once the truncation has finished, so that {@link Halt#TRUNCATING} can be removed from the metadata. */
     private boolean isTruncated;
 
     private long failingSinceMs;
@@ -97,7 +114,11 @@ final class CopiedPartition {
         return Math.max(endOffset, skipTo);
     }
 
-    /** Returns the offset for the next fetch. A source that seems to end before the log is asked for the log's end, so that it reports a loss. */
+    /**
+     * Returns the offset for the next fetch: normally the local log's end, or its last offset if the last batch must
+     * still be compared with the source's. That comparison is skipped if the source's log seems shorter, so that the
+     * fetch reveals the lost records.
+     */
     long beginFetch() {
         isVerifying = unverifiedBatch != null && (sourceEnd < 0 || sourceEnd >= endOffset);
         return isVerifying ? endOffset - 1 : fetchOffset();
@@ -118,7 +139,7 @@ final class CopiedPartition {
         isLocated = false;
     }
 
-    /** Records a round without a failure, whose fetch was sent at the given time. */
+    /** Records a successful fetch that was sent at {@code sentAtMs}. */
     void onFetchSucceeded(long sentAtMs) {
         failure = "";
         completeAtMs = lag() == 0 ? sentAtMs : completeAtMs;
@@ -129,7 +150,7 @@ final class CopiedPartition {
         return isHalted() || (!failure.isEmpty() && System.currentTimeMillis() - failingSinceMs >= ms);
     }
 
-    /** Returns an empty string while copying works. */
+    /** Returns why the partition cannot be copied, or an empty string while copying works. */
     String problem() {
         Halt halt = halt();
         return halt == null ? failure : halt.message();
@@ -148,7 +169,7 @@ final class CopiedPartition {
         return halt() != null;
     }
 
-    /** Reads the partition's marks from a new image. */
+    /** Updates the stored halt reason and source end offset from new cluster metadata. */
     void onMarks(MirrorMarks marks) {
         Halt stored = marks.halt(key.topicId(), key.partition());
         storedSourceEnd = marks.sourceEnd(key.topicId(), key.partition());
@@ -158,7 +179,10 @@ final class CopiedPartition {
         isLocated &= !isHalted();
     }
 
-    /** Returns the value that the partition's mark must get; null if the metadata is up to date. */
+    /**
+     * Returns the halt reason to write to the cluster metadata: a {@link Halt}'s name, or {@link MirrorMarks#NONE} to
+     * remove it. Returns null if the metadata is up to date.
+     */
     @Nullable
     String markToStore() {
         if (foundHalt != null) {
@@ -167,12 +191,18 @@ final class CopiedPartition {
         return isTruncated ? MirrorMarks.NONE : null;
     }
 
-    /** Returns true if the copy lacks records, and the metadata does not show that. One stored end suffices until the copy has reached it. */
+    /**
+     * Returns true if the local log is behind the source, and the metadata does not show that yet. The stored source
+     * end offset is renewed only after the local log has reached it.
+     */
     boolean hasUnstoredLag() {
         return storedHalt == null && foundHalt == null && lag() > 0 && storedSourceEnd <= endOffset;
     }
 
-    /** Handles a source whose log leaves this one at {@code point}. The copy may be the last one, so only the operator may truncate it. */
+    /**
+     * Handles a source log that diverges from the local log at {@code point}. Copying halts until the operator allows
+     * truncation, because the local log may hold the only copy of the records.
+     */
     void onDivergence(EpochEnd point) {
         if (endOffset <= startOffset || (storedHalt == Halt.TRUNCATING && !isTruncated)) {
             diverging = point;
@@ -182,7 +212,9 @@ final class CopiedPartition {
         }
     }
 
-    /** Records the partition's leader at the source. The log's position must be read next. */
+    /**
+     * Records the partition's leader at the source. The local log's offsets must be read again before the next fetch.
+     */
     void onLeaderFound(Uuid topicId, MirrorSide.Leader leader) {
         sourceId = topicId;
         sourceLeader = leader;
@@ -190,7 +222,10 @@ final class CopiedPartition {
         skipTo = -1;
     }
 
-    /** Decides how to continue after a fetch was out of range. */
+    /**
+     * Handles an out-of-range fetch, given the source's start and end offsets: skips records that the source has
+     * deleted, or treats a shorter source log as diverged.
+     */
     void onSourceRange(long start, long end) {
         isOutOfRange = false;
         comparesEpoch = false;
@@ -210,7 +245,7 @@ final class CopiedPartition {
                 && leaderEpoch > sourceLeader.epoch();
     }
 
-    /** Records the log's position, which its shard has returned. */
+    /** Records the local log's offsets and last epoch from the shard's response. */
     void onAligned(AlignMirrored.Result log) {
         if (log.error() == Errors.NONE) {
             startOffset = log.startOffset();
@@ -226,7 +261,10 @@ final class CopiedPartition {
         fail("This cluster cannot write: " + error.message());
     }
 
-    /** Asks the shards to align these partitions with the source. The future never fails. */
+    /**
+     * Asks the shards to truncate diverged logs and to advance their start offsets, and reads back each log's offsets.
+     * The future never fails.
+     */
     static Future<?> align(
             Bus bus, Collection<CopiedPartition> partitions, ToLongFunction<CopiedPartition> sourceStart) {
         ShardSplit<AlignMirrored.Part, CopiedPartition> split = new ShardSplit<>(bus);
@@ -235,7 +273,7 @@ final class CopiedPartition {
                     it.key,
                     new AlignMirrored.Part(it.key, it.leaderEpoch, sourceStart.applyAsLong(it), it.diverging),
                     it);
-            it.diverging = null; // the next fetch finds it again if the truncation fails
+            it.diverging = null; // if the truncation fails, the next fetch detects the divergence again
         }
         return split.ask(
                 AlignMirrored::new,

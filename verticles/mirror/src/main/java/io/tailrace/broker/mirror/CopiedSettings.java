@@ -17,15 +17,15 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
 import org.apache.kafka.common.requests.DescribeConfigsResponse;
 
 /**
- * The settings that a copy gets from its original.
+ * The settings that a mirrored topic gets from the topic at the source.
  *
  * @param wanted the values by name; empty for a setting that is left to this cluster's default
  * @param rejected settings of the original that this cluster does not have, as {@code name=value}
  */
 record CopiedSettings(Map<String, Optional<String>> wanted, List<String> rejected) {
     /**
-     * These settings decide which records a topic accepts and keeps, so the source's defaults are copied too. Defaults for disks and
-     * replicas are not.
+     * The settings that are copied even if the source topic only inherits them from its broker, because they decide
+     * which records a topic accepts and keeps.
      */
     private static final Set<String> INHERITED = Set.of(
             TopicConfig.CLEANUP_POLICY_CONFIG,
@@ -40,7 +40,7 @@ record CopiedSettings(Map<String, Optional<String>> wanted, List<String> rejecte
             TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG,
             TopicConfig.MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG);
 
-    /** The only limit on timestamps before Kafka 3.6. */
+    /** The only setting that limited record timestamps before Kafka 3.6. */
     private static final String TIMESTAMP_DIFFERENCE = "message.timestamp.difference.max.ms";
 
     private static final String NO_LIMIT = Long.toString(Long.MAX_VALUE);
@@ -67,7 +67,10 @@ record CopiedSettings(Map<String, Optional<String>> wanted, List<String> rejecte
         return settings;
     }
 
-    /** Replaces {@link #TIMESTAMP_DIFFERENCE} with its successors. Kafka 3.6 to 3.9 have all three, and apply the old key where a new one sets no limit. */
+    /**
+     * Translates {@link #TIMESTAMP_DIFFERENCE} to the two settings that replaced it. Kafka 3.6 to 3.9 have all three,
+     * and apply the old one where a new one sets no limit.
+     */
     private static Collection<DescribeConfigsResourceResult> withCurrentNames(
             List<DescribeConfigsResourceResult> original) {
         Map<String, DescribeConfigsResourceResult> byName = new TreeMap<>();

@@ -31,7 +31,10 @@ import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartition;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Commits and deletes the offsets of the source's groups here, as {@link GroupPlan} decides. The coordinator rejects both for a group with members here. */
+/**
+ * Copies the committed offsets of the source's groups to this cluster, by committing and deleting them as
+ * {@link GroupPlan} decides. The coordinator rejects these changes for a group that has members here.
+ */
 final class GroupCopy {
     private static final int OFFSET_COMMIT_VERSION = 8;
     private static final Set<Errors> HAS_MEMBERS =
@@ -44,10 +47,13 @@ final class GroupCopy {
 
     private final OwnCluster own;
 
-    /** The offsets that were copied last, by the key of their mark. */
+    /** The offsets that the mirror copied last, by {@link MirrorMarks#groupKey} and partition. */
     private final Map<String, Map<Integer, Long>> copied = new HashMap<>();
 
-    /** The keys of marks whose last change was rejected. The offsets here may be a client's, so the mark must not claim them in advance. */
+    /**
+     * The groups, by {@link MirrorMarks#groupKey}, whose last offset change the coordinator rejected. A client may have
+     * committed their offsets here, so the metadata must not attribute these to the mirror before a change succeeds.
+     */
     private final Set<String> rejected = new HashSet<>();
 
     GroupCopy(OwnCluster own) {
@@ -55,8 +61,10 @@ final class GroupCopy {
     }
 
     /**
-     * @param topics the copies whose offsets the groups contain
-     * @param ends the end offsets of the copies; offsets in other partitions are left alone
+     * Copies the offsets of these groups to this cluster.
+     *
+     * @param topics the mirrored topics whose offsets are copied
+     * @param ends the local end offsets; offsets in partitions that are not listed stay unchanged
      */
     Future<?> run(
             List<SourceGroup> groups, List<TopicImage> topics, Map<TopicPartition, Long> ends, MirrorNotes notes) {
@@ -67,7 +75,7 @@ final class GroupCopy {
         Map<String, TopicImage> byName = new HashMap<>();
         for (TopicImage topic : topics) {
             byName.put(topic.name(), topic);
-            // The source's offsets in a halted partition may refer to other records.
+            // Skip halted partitions: the same offset may refer to different records at the source and here.
             Map<Integer, Long> byIndex = new HashMap<>();
             topic.partitions().stream()
                     .filter(it -> marks.halt(topic.id(), it.index()) == null)
@@ -89,7 +97,10 @@ final class GroupCopy {
                                 applied.succeeded() ? Future.succeededFuture() : Future.failedFuture(applied.cause())));
     }
 
-    /** Stores exact marks for all groups. Call it when copying pauses, because clients may commit here before it resumes. */
+    /**
+     * Replaces each group's {@link GroupPlan#CHANGING} in the metadata with a hash of the copied offsets. Call this
+     * when copying pauses, so that offsets that clients commit here meanwhile are not mistaken for the mirror's.
+     */
     Future<Void> settle() {
         MirrorMarks stored = own.marks();
         Map<String, String> marks = new HashMap<>();
@@ -125,7 +136,7 @@ final class GroupCopy {
         var theirs = byTopic(group.offsets());
         var ours = byTopic(SourceGroup.offsets(group.id(), response, ends.keySet()));
         MirrorMarks marks = own.marks();
-        // A group that the source has deleted may have a mark in any topic.
+        // If the source has deleted the group, check all topics: the mirror may have copied offsets in any.
         Set<String> names = new HashSet<>(group.hasOffsets() ? theirs.keySet() : topics.keySet());
         names.addAll(ours.keySet());
         return names.stream()
@@ -147,7 +158,10 @@ final class GroupCopy {
                 .toList();
     }
 
-    /** A forced switch does not wait for a running round. */
+    /**
+     * Returns true if the topic is still mirrored. Callers must check this again during a round of copying, because a
+     * forced switch can end the mirroring at any time.
+     */
     private boolean isFollowing(Uuid topicId) {
         return own.image().topic(topicId).filter(MirrorState::follows).isPresent();
     }
@@ -162,7 +176,10 @@ final class GroupCopy {
         return byTopic;
     }
 
-    /** Returns the marks to store before the offsets change, so that a crash leaves no offset of the mirror unmarked. */
+    /**
+     * Returns the metadata entries that declare a group's offsets as being changed by the mirror. They are stored
+     * before the offsets change, so that the mirror recognizes its own commits after a crash.
+     */
     private Map<String, String> announcements(List<Work> all) {
         return all.stream()
                 .flatMap(work -> work.plans().stream())
@@ -257,7 +274,9 @@ final class GroupCopy {
                                         .map(it -> it.errorCode())));
     }
 
-    /** Throws retriable errors, and notes the others. */
+    /**
+     * Returns true if the coordinator reported no error. Throws a retriable error, and adds any other to {@code notes}.
+     */
     private static boolean isAccepted(String group, Stream<Short> errors, MirrorNotes notes) {
         Errors error = errors.map(Errors::forCode)
                 .filter(it -> it != Errors.NONE)

@@ -11,17 +11,19 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides how the offsets of one group in one topic follow the source. All maps are by partition.
+ * The changes that bring one group's offsets in one topic in line with the source. All maps are keyed by partition.
  *
- * <p>Offsets that the mirror has committed follow the source forwards, backwards and into deletion. A group may also move here before its topics do. It then
- * keeps its own offsets, unless it has members at the source or its offset there changes.
+ * <p>Offsets that the mirror has committed follow the source, also when they move back or are deleted. A group may move
+ * to this cluster before its topics are switched. It then keeps the offsets that it commits here, unless it has members
+ * at the source or its offset there changes.
  *
- * <p>To tell the two cases apart after a restart, the metadata has a mark: a {@link #fingerprint} of the copied offsets, or {@link #CHANGING}.
+ * <p>To recognize the mirror's offsets after a restart, the cluster metadata stores their {@link #fingerprint}, or
+ * {@link #CHANGING}.
  *
  * @param commits the offsets to commit here
  * @param deletions the partitions whose offsets are to be deleted here
- * @param before the offsets that were copied earlier; they stay valid if the coordinator rejects the plan
- * @param copied the source's offsets that this plan accounts for; the next plan gets them
+ * @param before the offsets that were copied earlier; they stay valid if the coordinator rejects the changes
+ * @param copied the source's offsets as of this plan, which are an input of the next plan
  * @param keepsOwn whether the group keeps an offset that a client has committed here
  * @param isActive whether the offsets will probably change again soon
  */
@@ -32,14 +34,17 @@ record GroupPlan(
         Map<Integer, Long> copied,
         boolean keepsOwn,
         boolean isActive) {
-    /** The mark while the mirror commits. It stays while the group is active, so that a commit at the source costs no change of the metadata. */
+    /**
+     * Stored in the metadata in place of a hash of the offsets, while the mirror is changing them. It stays as long as
+     * the group is active, so that not every copied commit needs a metadata change.
+     */
     static final String CHANGING = "changing";
 
     /** A committed offset. */
     record Position(long offset, String metadata) {}
 
     /**
-     * @param ends the end offsets of the copies, which limit the offsets; other partitions are left alone
+     * @param ends the local end offsets, which cap the copied offsets; partitions that are not listed stay unchanged
      * @param remembered {@link #copied} of the last plan that was carried out; null after a restart
      */
     static GroupPlan of(
@@ -86,7 +91,10 @@ record GroupPlan(
         return new GroupPlan(commits, deletions, before, copied, keepsOwn, isActive);
     }
 
-    /** Returns the offsets that the mark stands for, if one side still has them. */
+    /**
+     * Recovers the offsets that the mirror copied before a restart: the local or the source's offsets, whichever match
+     * the hash in {@code mark}. Returns an empty map if neither does.
+     */
     private static Map<Integer, Long> recall(String mark, Map<Integer, Long> here, Map<Integer, Long> source) {
         if (mark.equals(CHANGING) || mark.equals(fingerprint(here))) {
             return here;
@@ -100,7 +108,7 @@ record GroupPlan(
         return offsets;
     }
 
-    /** Returns the mark for these offsets; no mark if there are none. */
+    /** Returns a hash of these offsets, or {@link MirrorMarks#NONE} if there are none. */
     static String fingerprint(Map<Integer, Long> offsets) {
         StringBuilder text = new StringBuilder();
         new TreeMap<>(offsets)
@@ -116,7 +124,10 @@ record GroupPlan(
         return !commits.isEmpty() || !deletions.isEmpty();
     }
 
-    /** Returns the mark to store when the plan is carried out. */
+    /**
+     * Returns the value to store in the metadata after this plan is applied: a hash of the copied offsets, or
+     * {@link #CHANGING} for an active group.
+     */
     String mark() {
         return isActive ? CHANGING : fingerprint(copied);
     }

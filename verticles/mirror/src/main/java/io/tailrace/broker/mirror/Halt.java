@@ -8,7 +8,10 @@ enum Halt {
                     + " Delete it, and the mirror copies it again. If that takes too long, raise the setting at the source first."),
     SOURCE_LOST_RECORDS("The source has lost records that this copy has."
             + " Keep them with tailrace mirror switch --force, or drop them with tailrace mirror truncate."),
-    /** The operator has agreed to drop the lost records. Copying runs, and the leader removes the mark when the logs agree. */
+    /**
+     * The operator has agreed to drop the records that the source has lost. Copying continues, and the leader removes
+     * this state from the metadata after the truncation.
+     */
     TRUNCATING("The copy is being truncated to the source.");
 
     private final String message;

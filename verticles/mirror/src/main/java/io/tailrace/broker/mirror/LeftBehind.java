@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Finds the data that a forced switch is known to leave at the source. It asks the source if that still responds, and otherwise relies on the
- * {@link MirrorMarks}.
+ * Finds the data that would be missing here after a forced switch. It asks the source if that still responds, and
+ * otherwise relies on the state stored in {@link MirrorMarks}.
  *
  * @param source empty if the mirror is stopped
  * @param copies the topics to switch
@@ -24,7 +24,8 @@ record LeftBehind(OwnCluster own, Optional<SourceCluster> source, List<TopicImag
     private static final long SOURCE_TIMEOUT_MS = 3_000;
 
     /**
-     * Returns a sentence for each kind of data. Fails with a retriable error while a copy has no leader.
+     * Returns a sentence for each kind of missing data. Fails with a retriable error while a local partition has no
+     * leader.
      *
      * @param isForAll false if the operator has named the topics, and so expects other data to stay
      */
@@ -65,7 +66,10 @@ record LeftBehind(OwnCluster own, Optional<SourceCluster> source, List<TopicImag
         }
     }
 
-    /** Returns the ends that the source reports in time. A lost source is the usual reason for a forced switch, so this never fails. */
+    /**
+     * Returns the source's end offsets, or an empty map if it does not respond in time. This never fails, because a
+     * lost source is the usual reason for a forced switch.
+     */
     private Future<Map<TopicPartition, Long>> sourceEnds() {
         if (source.isEmpty() || copies.isEmpty()) {
             return Future.succeededFuture(Map.of());
@@ -83,7 +87,10 @@ record LeftBehind(OwnCluster own, Optional<SourceCluster> source, List<TopicImag
                 .otherwise(Map.of());
     }
 
-    /** Returns the topics that are behind, each with the number of offsets. The source's offsets in a halted partition may refer to other records. */
+    /**
+     * Returns the topics that are behind the source, each with its lag. Partitions whose source has lost records are
+     * ignored, because their offsets are not comparable.
+     */
     private List<String> lagging(Map<TopicPartition, Long> sourceEnds, Map<TopicPartition, Long> ends) {
         MirrorMarks marks = own.marks();
         Map<String, Long> lags = new HashMap<>();

@@ -31,7 +31,7 @@ final class LoginSeal {
     private final String secret;
     private @Nullable StoreKey key;
 
-    /** @param secret empty if the cluster has none */
+    /** @param secret the value of {@code cluster.secret}; empty if it is not set */
     LoginSeal(String secret) {
         this.secret = secret;
     }

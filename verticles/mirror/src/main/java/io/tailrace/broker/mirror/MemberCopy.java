@@ -18,10 +18,10 @@ import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.types.SchemaException;
 
 /**
- * Copies the members of a classic group from the source, after a switch. A coordinator rejects the last commit of a member that it does not know, and
- * that member then reads records twice.
+ * Copies the members of a classic group from the source, after a switch. A coordinator rejects the last commit of a
+ * member that it does not know, and that member then reads records twice.
  *
- * @param switched the names of the topics
+ * @param switched the names of the topics that were switched to this cluster
  */
 record MemberCopy(SourceCluster source, OwnCluster own, Set<String> switched, MirrorNotes notes) {
     Future<Void> run(SourceGroup group) {
@@ -30,7 +30,10 @@ record MemberCopy(SourceCluster source, OwnCluster own, Set<String> switched, Mi
                 .compose(response -> takeOver(group, response.groups().getFirst()));
     }
 
-    /** Kafka describes groups of the newer protocols as dead, and shows no assignments during a rebalance. */
+    /**
+     * Imports the members of a stable classic group that reads a switched topic. Other groups must rejoin:
+     * DescribeGroups reports groups of the newer protocols as dead, and shows no assignments during a rebalance.
+     */
     private Future<Void> takeOver(SourceGroup group, DescribedGroup original) {
         Set<String> topics = new HashSet<>(group.topics());
         if (original.protocolType().equals(ConsumerProtocol.PROTOCOL_TYPE)) {
@@ -39,7 +42,8 @@ record MemberCopy(SourceCluster source, OwnCluster own, Set<String> switched, Mi
         if (Collections.disjoint(topics, switched)) {
             return Future.succeededFuture();
         }
-        // Members here would reject the offsets that a later switch copies.
+        // Do not import members if the group also reads topics that are still mirrored. The coordinator would then
+        // reject the offsets that the mirror copies for those topics.
         boolean readsCopies = topics.stream()
                 .anyMatch(name ->
                         own.image().topic(name).filter(MirrorState::follows).isPresent());
@@ -57,7 +61,10 @@ record MemberCopy(SourceCluster source, OwnCluster own, Set<String> switched, Mi
                 .mapEmpty();
     }
 
-    /** A group may run before its first commit. A member without a readable assignment has no partitions. */
+    /**
+     * Returns the topics in a member's assignment, or none if it is unreadable. A group's offsets alone do not show its
+     * topics before the first commit.
+     */
     private static List<String> assignedTopics(byte[] assignment) {
         try {
             return ConsumerProtocol.deserializeAssignment(ByteBuffer.wrap(assignment)).partitions().stream()

@@ -13,7 +13,7 @@ sealed interface MirrorCommand {
 
     record Start(MirrorSettings settings) implements MirrorCommand {}
 
-    /** @param topics empty for all */
+    /** @param topics the topics to switch; empty for all */
     record Switch(Set<String> topics, boolean isForced, boolean isDryRun, long quietMs) implements MirrorCommand {}
 
     record Truncate(Set<String> topics) implements MirrorCommand {}
@@ -23,7 +23,10 @@ sealed interface MirrorCommand {
 
     record Stop(boolean deletesCopies) implements MirrorCommand {}
 
-    /** Throws a {@link MirrorException} that names the mistake. Unknown arguments are ignored. */
+    /**
+     * Parses a command, or throws a {@link MirrorException} that names the invalid input. Unknown arguments are
+     * ignored.
+     */
     static MirrorCommand parse(String name, Map<String, String> arguments, boolean isDryRun) {
         if (isDryRun && !name.equals(MirrorProtocol.SWITCH)) {
             throw new MirrorException("Only the switch has a dry run.");

@@ -20,11 +20,14 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the commands and the rounds of the mirror on the controller's node, one at a time: no round commits old offsets during a switch. */
+/**
+ * Runs the operator's commands and the mirror's periodic rounds on the controller's node. They run one at a time, so
+ * that no round commits outdated offsets during a switch.
+ */
 final class MirrorCommands {
     private static final Logger LOG = LoggerFactory.getLogger(MirrorCommands.class);
 
-    /** The command line waits 30 s for a response. */
+    /** The time limit of a switch. It must be below the 30 s that the command line waits for a response. */
     private static final long TIMEOUT_MS = 20_000;
 
     private static final long FIRST_ROUND_MS = 5_000;
@@ -42,7 +45,7 @@ final class MirrorCommands {
         this.mirror = mirror;
     }
 
-    /** Runs a round, unless a round or a command is running. */
+    /** Starts a periodic round of copying, unless a round or a command is already running. */
     void round() {
         if (last.isComplete() && own.isController()) {
             queueRound().onFailure(bug -> LOG.error("a round of the mirror failed", bug));
@@ -58,8 +61,8 @@ final class MirrorCommands {
     }
 
     /**
-     * Waits only briefly for earlier work, because a round may be waiting for a lost source. This is safe: a round commits no offsets in a
-     * switched topic.
+     * Queues work that starts after a short wait even if earlier work is unfinished, because a round may be stuck on a
+     * lost source. The overlap is safe, because a round commits no offsets in a switched topic.
      */
     private <T> Future<T> queueUrgent(Supplier<Future<T>> work) {
         return after(last.timeout(URGENT_WAIT_MS, TimeUnit.MILLISECONDS), work);
@@ -71,7 +74,7 @@ final class MirrorCommands {
         return next;
     }
 
-    /** Returns the lines of the report. */
+    /** Runs a command, and returns the lines of its report. */
     Future<List<String>> run(MirrorCommand command) {
         Future<List<String>> done =
                 switch (command) {
@@ -103,7 +106,7 @@ final class MirrorCommands {
         return command.isForced() ? queueUrgent(work) : queue(work);
     }
 
-    /** Returns the named copies; throws if a topic is not a copy. */
+    /** Returns the mirrored topics with these names; throws if a name is not that of a mirrored topic. */
     private List<TopicImage> requireCopies(Set<String> names) {
         List<TopicImage> copies =
                 own.copies().stream().filter(it -> names.contains(it.name())).toList();
@@ -116,7 +119,10 @@ final class MirrorCommands {
         return copies;
     }
 
-    /** Allows the leaders to truncate. This covers only the partitions that are halted now. */
+    /**
+     * Allows the leaders to drop the records that the source has lost. The permission covers only the partitions that
+     * are halted now.
+     */
     private Future<List<String>> truncate(Set<String> names) {
         Map<String, String> marks = new HashMap<>();
         List<String> partitions = new ArrayList<>();
@@ -138,7 +144,10 @@ final class MirrorCommands {
                         + MirrorSteps.longList(partitions) + "."));
     }
 
-    /** Stores the source's new end offsets. The round that follows no longer reports the returned records as missing here. */
+    /**
+     * Handles {@code tailrace mirror back}, which has written this cluster's new records to the source. Stores the
+     * source's new end offsets, so that the mirror does not report those records as missing here.
+     */
     private Future<List<String>> back(Map<String, Long> sourceEnds) {
         Map<String, String> marks = new HashMap<>();
         own.copies().stream()

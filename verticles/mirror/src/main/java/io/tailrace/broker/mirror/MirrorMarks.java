@@ -16,18 +16,22 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The mirror's findings that survive restarts, as one image has them. {@link OwnCluster#mark} changes them.
+ * A view of the mirror's durable state in one cluster image. The state consists of key-value entries, called marks,
+ * which {@link OwnCluster#mark} changes.
  *
- * <p>The keys of a topic begin with its id, so a copy that is deleted and mirrored again starts without marks.
+ * <p>A topic's keys begin with its id, so a topic that is deleted and mirrored again starts without any state.
  */
 record MirrorMarks(ClusterImage image) {
-    /** The key of the chosen topics that had no copy in the last round. A forced switch cannot ask the source for them. */
+    /**
+     * The key that lists the source's selected topics that do not exist here. It is stored because a forced switch must
+     * report them without asking the source.
+     */
     static final String UNCOPIED = "uncopied";
 
-    /** The key of the other data that the last complete round could not copy, as sentences. A forced switch reports them too. */
+    /** The key that describes any other data that the mirror could not copy, for the report of a forced switch. */
     static final String PROBLEMS = "problems";
 
-    /** The value that removes a mark. */
+    /** The value that stands for a missing entry. Storing it removes the entry. */
     static final String NONE = "";
 
     private static final String HALT = "halt";
@@ -37,27 +41,36 @@ record MirrorMarks(ClusterImage image) {
     private static final String ABORT = "abort";
     private static final String SOURCE_END = "end";
 
-    /** The value is the name of a {@link Halt}. */
+    /** Returns the metadata key that stores why a partition is not copied, as the name of a {@link Halt}. */
     static String haltKey(Uuid topicId, int partition) {
         return topicId + "/" + HALT + "/" + partition;
     }
 
-    /** The value is an offset that the source had reached when copying failed. It shows missing records after the source is lost. */
+    /**
+     * Returns the metadata key that stores the source's end offset at the time when copying failed. It shows how many
+     * records are missing if the source is lost later.
+     */
     static String sourceEndKey(Uuid topicId, int partition) {
         return topicId + "/" + SOURCE_END + "/" + partition;
     }
 
-    /** The value identifies the offsets that the mirror has committed; see {@link GroupPlan}. */
+    /**
+     * Returns the metadata key that stores a hash of the offsets that the mirror has committed for a group; see
+     * {@link GroupPlan}.
+     */
     static String groupKey(Uuid topicId, SourceGroup.Key group) {
         return topicId + "/" + (group.isShare() ? SHARE_GROUP : GROUP) + "/" + group.id();
     }
 
-    /** The value is the sum of the source's end offsets after {@code mirror back}. */
+    /** Returns the metadata key that stores the sum of the source's end offsets after {@code tailrace mirror back}. */
     static String backKey(Uuid topicId) {
         return topicId + "/" + BACK;
     }
 
-    /** The mark exists from before a forced switch until the source's open transactions are aborted here. */
+    /**
+     * Returns the key of a metadata flag that a forced switch sets first. It is removed when the source's open
+     * transactions have been aborted in this topic.
+     */
     static String abortKey(Uuid topicId) {
         return topicId + "/" + ABORT;
     }
@@ -67,7 +80,7 @@ record MirrorMarks(ClusterImage image) {
         return Uuid.fromString(key.substring(0, key.indexOf('/')));
     }
 
-    /** Returns {@link #NONE} if there is no such mark. */
+    /** Returns the value stored under a key, or {@link #NONE}. */
     String get(String key) {
         return all().getOrDefault(key, NONE);
     }
@@ -78,7 +91,7 @@ record MirrorMarks(ClusterImage image) {
         return name.equals(NONE) ? null : Halt.valueOf(name);
     }
 
-    /** Returns the value of {@link #sourceEndKey}, or -1. */
+    /** Returns the source's end offset that was stored when copying failed, or -1. */
     long sourceEnd(Uuid topicId, int partition) {
         String offset = get(sourceEndKey(topicId, partition));
         return offset.equals(NONE) ? -1 : Long.parseLong(offset);
@@ -97,7 +110,10 @@ record MirrorMarks(ClusterImage image) {
         return !get(abortKey(topic.id())).equals(NONE);
     }
 
-    /** Returns the sum of the source's end offsets up to which this cluster has the records of a switched topic. */
+    /**
+     * Returns the sum of the source's end offsets at the time of the switch, or of the last
+     * {@code tailrace mirror back}. A higher sum means that the source has records that are missing here.
+     */
     long knownSourceEnd(TopicImage topic) {
         String back = get(backKey(topic.id()));
         return back.equals(NONE) ? MirrorState.of(topic).orElseThrow().switchedAt() : Long.parseLong(back);
@@ -116,7 +132,10 @@ record MirrorMarks(ClusterImage image) {
         return groups;
     }
 
-    /** Returns the changes that remove the marks of deleted topics, and those that end with a switch. */
+    /**
+     * Returns the changes that remove obsolete entries: all of a deleted topic, and those that a switched topic no
+     * longer needs.
+     */
     Map<String, String> obsolete() {
         Map<String, String> changes = new HashMap<>();
         for (String key : all().keySet()) {

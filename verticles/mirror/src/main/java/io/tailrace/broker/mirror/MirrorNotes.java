@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * the switch. Other notes only inform.
  */
 final class MirrorNotes {
-    /** The lines must fit into the message of a response. */
+    /** The maximum total length of the lines, which must fit into the message field of a response. */
     static final int MAX_CHARACTERS = 9_000;
 
     private final Map<String, Set<String>> problems = new LinkedHashMap<>();
@@ -39,13 +39,13 @@ final class MirrorNotes {
         problems.putIfAbsent(sentence, new HashSet<>());
     }
 
-    /** Turns the failure of a step into a note. */
+    /** Adds a note if {@code step} fails. The returned future never fails. */
     Future<?> orNote(String sentence, Future<?> step) {
         return step.onFailure(failure -> add(sentence + ": " + MirrorException.reason(failure)))
                 .otherwiseEmpty();
     }
 
-    /** Turns the failure of a step into a problem. */
+    /** Adds a problem if {@code step} fails. The returned future never fails. */
     Future<?> orProblem(String sentence, Future<?> step) {
         return step.onFailure(failure -> addProblem(sentence + ": " + MirrorException.reason(failure)))
                 .otherwiseEmpty();
@@ -55,7 +55,10 @@ final class MirrorNotes {
         return problems.entrySet().stream().map(MirrorNotes::problemLine).toList();
     }
 
-    /** Returns the problems that name topics, groups or users. The others are failed requests, as a source causes while it goes down. */
+    /**
+     * Returns the problems that concern particular topics, groups or users. It omits failed requests, which also occur
+     * while the source is merely going down.
+     */
     List<String> namedProblems() {
         return problems.entrySet().stream()
                 .filter(it -> !it.getValue().isEmpty())
@@ -79,7 +82,7 @@ final class MirrorNotes {
                 .toList());
     }
 
-    /** Returns the lines that fit into a response, and says how many are left out. */
+    /** Returns the lines that fit into a response, followed by a line that counts the omitted ones. */
     static List<String> fit(List<String> all) {
         List<String> lines = new ArrayList<>();
         int room = MAX_CHARACTERS;

@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-/** Copies topics, groups, rules and quotas in periodic rounds. It runs on the controller's node. */
+/** Copies topics, group offsets, ACLs and quotas in periodic rounds. It runs on the controller's node. */
 final class MirrorRounds {
     static final String UNREACHABLE = "Cannot reach the source";
 
@@ -72,7 +72,10 @@ final class MirrorRounds {
         return found.orProblem("The mirror's last round failed", round).onSuccess(done -> publish(found));
     }
 
-    /** A round with a failed request may have missed problems, so it does not remove the stored ones. */
+    /**
+     * Stores a round's problems in the metadata, for the report of a forced switch. If a request of the round failed,
+     * its list may be incomplete, and does not replace a stored one.
+     */
     private Future<Void> storeProblems(MirrorNotes found) {
         List<String> named = found.namedProblems();
         boolean isComplete = named.size() == found.problems().size();
@@ -93,7 +96,10 @@ final class MirrorRounds {
         }
     }
 
-    /** Copies topics, rules and quotas. When all topics are switched, rules and quotas are this cluster's own. */
+    /**
+     * Copies topics with their settings, ACLs and quotas. ACLs and quotas are no longer copied once all topics are
+     * switched.
+     */
     Future<?> copyDefinitions(SourceTopics topics, MirrorNotes found) {
         TopicCopy copy = new TopicCopy(source, own);
         return found.orProblem("Topics are not copied", copy.run(topics, found))
@@ -104,7 +110,10 @@ final class MirrorRounds {
                         : access.run(found).mapEmpty());
     }
 
-    /** Returns the groups that have members, or that have or had offsets in these copies; none if the mirror skips groups. */
+    /**
+     * Reads the source's groups that have members, or that have or had offsets in these topics. Returns none with
+     * {@code --skip groups}.
+     */
     Future<List<SourceGroup>> readGroups(
             SourceTopics topics, List<TopicImage> copies, boolean stable, MirrorNotes found) {
         Set<String> names = copies.stream().map(TopicImage::name).collect(Collectors.toSet());
@@ -113,7 +122,10 @@ final class MirrorRounds {
                 : SourceGroup.read(source, topics, names, own.marks().groups(copies), stable, found);
     }
 
-    /** A copy whose original is gone keeps its groups' offsets, although the source has deleted them. */
+    /**
+     * Copies the offsets of the source's groups. Topics that the source has deleted are left out, so their offsets are
+     * kept here.
+     */
     private Future<?> copyGroups(SourceTopics topics, MirrorNotes found) {
         List<TopicImage> copies =
                 own.following().stream().filter(topics::hasOriginal).toList();
@@ -123,7 +135,10 @@ final class MirrorRounds {
                 .recover(failure -> groups.settle().transform(settled -> Future.failedFuture(failure)));
     }
 
-    /** A producer that was forgotten at the source writes records that no consumer of this cluster gets. */
+    /**
+     * Reports switched topics that still get records at the source. Such records come from producers that were not
+     * moved, and no consumer of this cluster gets them.
+     */
     private Future<?> findLateWrites(SourceTopics topics, MirrorNotes found) {
         List<TopicImage> switched = own.copies().stream()
                 .filter(it -> !MirrorState.follows(it) && topics.hasOriginal(it))

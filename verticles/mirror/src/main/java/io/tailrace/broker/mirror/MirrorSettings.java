@@ -82,13 +82,19 @@ record MirrorSettings(Map<String, String> values) {
                 .toList();
     }
 
-    /** Returns the test for topics to copy. Providers such as MSK write to topics of their own that begin with {@code __}, so these must be named. */
+    /**
+     * Returns the predicate for the topics to copy. Names that begin with {@code __} match only if {@code --topics}
+     * contains that prefix, because providers such as MSK use them for internal topics.
+     */
     Predicate<String> topics() {
         boolean namesReserved = values.getOrDefault(MirrorProtocol.TOPICS, "").contains(RESERVED_PREFIX);
         return patterns().and(name -> namesReserved || !name.startsWith(RESERVED_PREFIX));
     }
 
-    /** Returns the test of {@code --topics} and {@code --except} alone. */
+    /**
+     * Returns the predicate of {@code --topics} and {@code --except}, without the special rule for names that begin
+     * with {@code __}.
+     */
     Predicate<String> patterns() {
         try {
             return Pattern.compile(values.getOrDefault(MirrorProtocol.TOPICS, ".*"))
@@ -123,7 +129,7 @@ record MirrorSettings(Map<String, String> values) {
         return with(CLUSTER_ID, id);
     }
 
-    /** Returns a time at which all copies were still empty, or 0 if none is known. */
+    /** Returns a time at which all mirrored topics were still empty here, or 0 if none is known. */
     long emptyAtMs() {
         return Long.parseLong(values.getOrDefault(EMPTY_AT, "0"));
     }
@@ -171,14 +177,14 @@ record MirrorSettings(Map<String, String> values) {
                     .withRequestTimeout(REQUEST_TIMEOUT)
                     .withSecurity(ClientSecurity.of(properties));
         } catch (RuntimeException unusable) {
-            // The parser's message may quote the password.
+            // Do not pass on the parser's message, which may quote the password.
             throw new MirrorException(
                     "The login for the source cannot be read. sasl.jaas.config needs username and password, or for OAUTHBEARER"
                             + " clientId, clientSecret and sasl.oauthbearer.token.endpoint.url.");
         }
     }
 
-    /** Omits the login. */
+    /** Omits the login, so that it never reaches a log. */
     @Override
     public String toString() {
         return "MirrorSettings[" + source() + "]";

@@ -16,7 +16,7 @@ import org.apache.kafka.common.requests.ListOffsetsRequest;
 
 /** The requests that the mirror sends both to the source and to this cluster. */
 interface MirrorSide {
-    /** The broker that leads a partition, or -1, and its epoch, or -1. */
+    /** A partition's leader and leader epoch; each is -1 if unknown. */
     record Leader(int node, int epoch) {}
 
     /** Selects an offset of a partition. */
@@ -27,7 +27,9 @@ interface MirrorSide {
         STABLE_END
     }
 
-    /** The offsets that the leaders returned, and why others are missing. */
+    /**
+     * The result of an offset lookup: the offsets that the leaders returned, and the error for each other partition.
+     */
     record Offsets(Map<TopicPartition, Long> known, Map<TopicPartition, String> missing) {
         /** Returns all offsets, or throws if one is missing. */
         Map<TopicPartition, Long> all() {
@@ -49,7 +51,7 @@ interface MirrorSide {
 
     <R extends ApiMessage> Future<R> ask(int node, ApiMessage request, int version);
 
-    /** Asks any broker. */
+    /** Sends a request to any broker of the cluster. */
     <R extends ApiMessage> Future<R> askAny(ApiMessage request, int version);
 
     /** Asks the leaders for offsets. The future never fails; the result lists the missing ones. */

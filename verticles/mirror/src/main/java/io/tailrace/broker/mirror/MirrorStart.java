@@ -19,10 +19,15 @@ import org.apache.kafka.common.message.InitProducerIdResponseData;
 
 /** Checks the settings of a new mirror against the source, and stores them. */
 record MirrorStart(Vertx vertx, OwnCluster own) {
-    /** @param producerId an id that the source has assigned; 0 if it denies the request, because every Kafka cluster uses the first range of ids */
+    /**
+     * The result of a trial connection to the source.
+     *
+     * @param producerId a producer id that the source has assigned, which shows the range of ids that it uses; 0 if it
+     *     denied the request, because every Kafka cluster uses at least the first range
+     */
     private record Probe(MirrorSettings settings, long producerId) {}
 
-    /** Returns the report. */
+    /** Starts the mirror, and returns the lines of the command's report. */
     Future<List<String>> run(MirrorSettings settings) {
         return allNodesHave((short) 1)
                 .compose(able -> logIn(settings)
@@ -38,7 +43,10 @@ record MirrorStart(Vertx vertx, OwnCluster own) {
                         : "");
     }
 
-    /** Tries SCRAM first, so that the password itself is sent only to a source without SCRAM. */
+    /**
+     * Connects to the source. If no SASL mechanism is configured, it tries SCRAM before PLAIN, so that the password
+     * itself is sent only to a source without SCRAM.
+     */
     private Future<Probe> logIn(MirrorSettings settings) {
         if (!settings.mechanism().equals(MirrorSettings.ANY_MECHANISM)) {
             return probe(settings);
@@ -66,7 +74,10 @@ record MirrorStart(Vertx vertx, OwnCluster own) {
                 .onComplete(done -> source.close());
     }
 
-    /** Raises the producer ids first, so that no producer of this cluster gets an id that the copies contain. */
+    /**
+     * Stores the mirror's settings in the metadata. It first raises this cluster's next producer id above the source's,
+     * so that no local producer gets an id that occurs in copied records.
+     */
     private Future<List<String>> define(Probe probe) {
         ClusterImage image = own.image();
         Optional<MirrorSettings> before = MirrorSettings.of(image);

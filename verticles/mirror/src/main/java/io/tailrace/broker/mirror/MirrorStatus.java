@@ -18,7 +18,10 @@ import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfig
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of {@link MirrorProtocol#STATUS}. Each request measures the lag, from the source's end offset to the high watermark here. */
+/**
+ * Builds the response to {@link MirrorProtocol#STATUS}. Each request measures the lag, from the source's end offset to
+ * the high watermark here.
+ */
 record MirrorStatus(OwnCluster own) {
     /** The name of the resource with which the controller's node asks another node for the problems of its partitions. */
     static final String PROBLEMS = "problems";
@@ -28,7 +31,7 @@ record MirrorStatus(OwnCluster own) {
     private static final long TIMEOUT_MS = 5_000;
     private static final long UNKNOWN = -1;
 
-    /** @param mirror empty if it is stopped */
+    /** @param mirror the running mirror; empty if it is stopped */
     Future<List<Map.Entry<String, String>>> rows(Optional<MirrorRounds> mirror) {
         Map<String, String> problems = new HashMap<>();
         Future<Map<String, Long>> lags = mirror.map(it -> lags(it.source()).timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS))
@@ -51,7 +54,11 @@ record MirrorStatus(OwnCluster own) {
         });
     }
 
-    /** @param failure the failure of this request's own call to the source, which is newer than the last round; null if it succeeded */
+    /**
+     * Returns the status rows with the source's address, the problems and the notes.
+     *
+     * @param failure the error with which the source failed to respond to this status request; null if it responded
+     */
     private static List<Map.Entry<String, String>> noteRows(MirrorRounds mirror, @Nullable Throwable failure) {
         List<String> lines = new ArrayList<>(mirror.notes().lines());
         int problems = mirror.notes().problems().size();
@@ -66,7 +73,10 @@ record MirrorStatus(OwnCluster own) {
         return rows;
     }
 
-    /** Returns the problem that the metadata has for a topic. It is known also while the mirror or the partition's leader is stopped. */
+    /**
+     * Returns a topic's problem as stored in the metadata, which is available even while the mirror or the partition's
+     * leader is stopped.
+     */
     private Optional<String> storedProblem(TopicImage topic) {
         MirrorMarks marks = own.marks();
         if (MirrorState.follows(topic)) {
@@ -98,7 +108,10 @@ record MirrorStatus(OwnCluster own) {
                         }));
     }
 
-    /** Collects the problems of all leaders. If a node does not respond, its topics show an unknown lag instead. */
+    /**
+     * Adds the copy problems that each node reports for its partitions. A node that does not respond is skipped; its
+     * topics show an unknown lag.
+     */
     Future<?> askNodes(Map<String, String> problems) {
         DescribeConfigsRequestData request = new DescribeConfigsRequestData()
                 .setResources(List.of(new DescribeConfigsResource()

@@ -17,7 +17,10 @@ final class MirrorSteps {
 
     private MirrorSteps() {}
 
-    /** Runs the step for all items, a few at a time; the results are in the items' order. Stops after the first batch with a failure. */
+    /**
+     * Runs the step for all items, a few at a time; the results are in the items' order. If a step fails, the result
+     * fails and no further steps start.
+     */
     static <T, R> Future<List<R>> each(Collection<T> items, Function<T, Future<R>> step) {
         List<T> all = List.copyOf(items);
         List<R> results = new ArrayList<>();

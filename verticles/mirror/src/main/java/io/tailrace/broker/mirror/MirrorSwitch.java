@@ -71,12 +71,12 @@ final class MirrorSwitch {
                         .onComplete(this::apply, report::fail);
             }
             case Effect.Succeed it -> report.complete(MirrorNotes.fit(withNotes(it.report())));
-            // A switch that fails may already have aborted transactions, which only the notes say.
+            // Include the notes, because only they mention transactions that the failed switch has already aborted.
             case Effect.Fail it -> report.fail(new MirrorException(String.join(" ", withNotes(List.of(it.reason())))));
         }
     }
 
-    /** Appends the notes that these lines do not already have as obstacles. */
+    /** Appends the collected notes to the lines, except those that the lines already contain. */
     private List<String> withNotes(List<String> lines) {
         String text = String.join(" ", lines);
         List<String> added =
@@ -114,13 +114,16 @@ final class MirrorSwitch {
         };
     }
 
-    /** A switch of all topics needs the source even without copies, because it may have topics that are not copied. */
+    /**
+     * Returns true if the switch must contact the source. A switch of all topics must do so even if no topic is
+     * mirrored, to find topics that were never copied.
+     */
     private boolean needsSource() {
         boolean hasWork = command.topics().isEmpty() || own.following().stream().anyMatch(this::isSelected);
         return hasWork && running.isPresent() && !command.isForced();
     }
 
-    /** Selects the topics without depending on the source. */
+    /** Selects the topics to switch if the source is not needed or not available, as in a forced switch. */
     private Future<Event> surveyHere() {
         select();
         if (!command.isForced() && !copies.isEmpty()) {
@@ -134,7 +137,10 @@ final class MirrorSwitch {
         return obstacles.map(found -> new Event.Surveyed(names, found, !marked().isEmpty()));
     }
 
-    /** A topic may be younger than the last round, so the definitions are copied before the topics are selected. */
+    /**
+     * Selects the topics to switch, and collects the problems that prevent it. It first copies the source's topics,
+     * ACLs and quotas, because some may be newer than the last round.
+     */
     private Future<Event> survey(SourceTopics topics) {
         Map<String, String> problemsOfLeaders = new HashMap<>();
         return Future.all(mirror().copyDefinitions(topics, notes), new MirrorStatus(own).askNodes(problemsOfLeaders))
@@ -146,7 +152,7 @@ final class MirrorSwitch {
                 });
     }
 
-    /** Returns the problems that fail the switch. An operator who names topics accepts that other things are not copied. */
+    /** Returns the problems that fail the switch. If the operator has named topics, only their problems count. */
     private List<String> problems() {
         if (!command.topics().isEmpty()) {
             return notes.problemsOf(names);
@@ -168,7 +174,10 @@ final class MirrorSwitch {
         return command.topics().isEmpty() || command.topics().contains(topic.name());
     }
 
-    /** Returns a sentence for each kind of halt. Other problems of a copy may pass while the switch waits. */
+    /**
+     * Returns a sentence for each reason for which selected topics are halted. Other copy failures are omitted, because
+     * they may end while the switch waits.
+     */
     private List<String> halts(Map<String, String> problemsOfLeaders) {
         List<String> sentences = new ArrayList<>();
         for (Halt halt : Halt.values()) {
@@ -180,7 +189,10 @@ final class MirrorSwitch {
         return sentences;
     }
 
-    /** A leader may know of a halt that is not stored yet. */
+    /**
+     * Returns the selected topics that are halted for this reason. It also uses the leaders' reports, because a halt
+     * may not be in the metadata yet.
+     */
     private List<String> halted(Halt halt, Map<String, String> problemsOfLeaders) {
         MirrorMarks marks = own.marks();
         return copies.stream()
@@ -203,7 +215,8 @@ final class MirrorSwitch {
     }
 
     private Future<Event> estimate(SourceTopics topics) {
-        // Members that are cut off stay until their sessions end, so they are no obstacle.
+        // Members at the source cause only a note, not a failure: clients that the operator has already disconnected
+        // stay listed until their sessions expire.
         groups.stream()
                 .filter(it -> it.hasMembers() && it.hasOffsets())
                 .forEach(it ->
@@ -231,7 +244,8 @@ final class MirrorSwitch {
     private Future<Event> copyGroups(SourceTopics topics) {
         return mirror().readGroups(topics, copies, true, notes).compose(read -> {
             groups = read;
-            // A group that the login cannot read may have nothing to do with the named topics.
+            // If the operator has named topics, ignore the problems found so far: a group that the login may not read
+            // may be unrelated to those topics.
             List<String> earlier = command.topics().isEmpty() ? List.of() : notes.problems();
             return mirror().groups()
                     .run(read, copies, machine.ends(), notes)
@@ -301,7 +315,9 @@ final class MirrorSwitch {
         return own.offsets(own.leaders(copies), bound);
     }
 
-    /** Runs a step with fresh metadata. A source that does not respond ends the switch at once. */
+    /**
+     * Runs a step with the source's current metadata. If the source does not respond, the switch fails without a retry.
+     */
     private Future<Event> withTopics(Function<SourceTopics, Future<Event>> step) {
         return source().topics(null)
                 .recover(failure -> Future.failedFuture(new MirrorException(MirrorRounds.UNREACHABLE + " ("

@@ -47,7 +47,7 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
     private static final int COMMAND_VERSION = 1;
     private static final long ROUND_MS = 5_000;
 
-    /** The parts of one definition of the mirror. */
+    /** The components of a running mirror. They are replaced when its settings change. */
     private record Running(SourceCluster source, RecordCopier copier, MirrorRounds rounds, long timer) {}
 
     private final VertxInternal vertx;
@@ -127,7 +127,7 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
                     new RecordCopier(vertx, bus, source, own, known),
                     new MirrorRounds(source, own),
                     vertx.setPeriodic(ROUND_MS, due -> commands.round()));
-            onImage(own.image()); // an image may have been ignored before running was set
+            onImage(own.image()); // check again: onImage may have ignored a change while running was null
         }
         Running now = running;
         if (now != null) {
@@ -155,7 +155,8 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
             described = onContext(
                     () -> Future.succeededFuture(CommandConfigsApi.described(request, Outcome.ok(), problems())));
         } else if (MirrorSettings.of(own.image()).isEmpty()) {
-            described = onContext(status); // every open console polls this, so it stays on this node
+            // Without a mirror, respond locally instead of asking the controller: every open console polls this.
+            described = onContext(status);
         } else {
             described = atController(request, DESCRIBE_VERSION, isFromNode, status);
         }

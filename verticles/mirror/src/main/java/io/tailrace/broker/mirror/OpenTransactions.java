@@ -71,7 +71,7 @@ final class OpenTransactions {
                 });
     }
 
-    /** Has the source abort the transaction, as it does for a new producer with the same id. */
+    /** Makes the source abort a transaction, by initializing a new producer with the same transactional id. */
     static Future<InitProducerIdResponseData> abortAtSource(SourceCluster source, Unfinished transaction) {
         String id = transaction.state().transactionalId();
         InitProducerIdRequestData request = new InitProducerIdRequestData()

@@ -33,7 +33,10 @@ import org.apache.kafka.common.protocol.ApiMessage;
 public final class OwnCluster implements MirrorSide {
     private static final long CONTROLLER_TIMEOUT_MS = 10_000;
 
-    /** Keeps a request far below the size limit of a metadata entry. */
+    /**
+     * The maximum number of mirror state entries in one controller request, to stay far below the size limit of a
+     * metadata record.
+     */
     private static final int MARKS_PER_REQUEST = 1_000;
 
     private final NodeProperties node;
@@ -96,7 +99,7 @@ public final class OwnCluster implements MirrorSide {
                 .toList();
     }
 
-    /** Returns the {@link #copies} that are not switched. */
+    /** Returns the topics that still follow the source, which are the mirrored topics that are not switched yet. */
     List<TopicImage> following() {
         return copies().stream().filter(MirrorState::follows).toList();
     }
@@ -138,8 +141,8 @@ public final class OwnCluster implements MirrorSide {
     }
 
     /**
-     * Creates the coordinators' topic. A producer from the source may continue its transaction without a FindCoordinator request, and would
-     * otherwise wait forever.
+     * Creates {@code __transaction_state} if necessary. A producer that moves from the source may continue its
+     * transaction without the FindCoordinator request that normally creates this topic, and would then wait forever.
      */
     Future<?> startTransactionCoordinators() {
         return coordinators.find(Topic.TRANSACTION_STATE_TOPIC_NAME);
@@ -149,7 +152,10 @@ public final class OwnCluster implements MirrorSide {
         return new MirrorMarks(image());
     }
 
-    /** Stores the marks that differ from the image. The value {@link MirrorMarks#NONE} removes one. */
+    /**
+     * Stores entries of the mirror's state in the cluster metadata, skipping unchanged ones. The value
+     * {@link MirrorMarks#NONE} removes an entry.
+     */
     Future<Void> mark(Map<String, String> marks) {
         MirrorMarks stored = marks();
         List<Map.Entry<String, String>> changes = marks.entrySet().stream()
@@ -173,8 +179,9 @@ public final class OwnCluster implements MirrorSide {
     }
 
     /**
-     * Fails if the controller runs a release that cannot decode {@link MirrorChange.Mark}, and would not respond to it. The check is for level 0, which does
-     * not depend on the other nodes: marks must be stored while some are down, and earlier releases can replay them.
+     * Fails if the controller runs a release that cannot decode {@link MirrorChange.Mark}, and would never respond to
+     * it. The check is a dry run of a feature update to level 0, which succeeds regardless of the other nodes. They may
+     * be down, and earlier releases can replay the resulting records.
      */
     private Future<Void> checkControllerStoresMarks() {
         var update = new ControllerRequest.FeatureUpdate(

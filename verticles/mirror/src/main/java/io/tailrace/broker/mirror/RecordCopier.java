@@ -24,24 +24,31 @@ import org.slf4j.LoggerFactory;
 /**
  * Copies the records of the mirrored partitions that this node leads. Followers replicate them like any other records.
  *
- * <p>A partition is first <em>located</em>: the source names its leader, and the shard the log's end. A {@link SourceFetcher} then copies it until any error
- * sends it back to be located again. A new leader continues where its log ends, unless the metadata has a {@link Halt} for the partition.
+ * <p>Each partition is first <em>located</em>: this class looks up its leader at the source and the end of its local
+ * log. A {@link SourceFetcher} then copies it, and after any error it is located again. A new leader continues where
+ * its log ends, unless the metadata has a {@link Halt} for the partition.
  */
 final class RecordCopier {
     private static final Logger LOG = LoggerFactory.getLogger(RecordCopier.class);
     private static final long MIN_BACKOFF_MS = 50;
     private static final long MAX_BACKOFF_MS = 1_000;
 
-    /** Each failure to store a mark is logged, and it lasts as long as the controller runs an earlier release. */
+    /**
+     * The pause after the mirror's state could not be stored. It is long, because each failure is logged, and it recurs
+     * as long as the controller runs an earlier release.
+     */
     private static final long STORE_BACKOFF_MS = 5_000;
 
     /** A failure is logged after this time, which is longer than an election in either cluster. */
     private static final long WARN_AFTER_MS = 5_000;
 
-    /** Limits the log lines of one check. The status has all problems. */
+    /** The maximum number of warnings to log at once. The mirror's status still lists all problems. */
     private static final int MAX_WARNINGS = 10;
 
-    /** Epochs are raised this far above the source's, so that most elections there need no change here. */
+    /**
+     * Local leader epochs are raised this far above the source's, so that most elections at the source need no new
+     * epoch here.
+     */
     private static final int EPOCHS_AHEAD = 100;
 
     private final Vertx vertx;
@@ -135,7 +142,10 @@ final class RecordCopier {
         }
     }
 
-    /** Stores halts and the lag of failing partitions, and retries until the image has them. */
+    /**
+     * Writes to the cluster metadata why partitions are halted, and the source's end offsets of failing partitions.
+     * Retries until the metadata has them.
+     */
     private void storeMarks() {
         if (isStoring) {
             return;
@@ -183,7 +193,10 @@ final class RecordCopier {
                 }));
     }
 
-    /** Asks for the source's topic first: no log may be truncated for a topic that has replaced the original. */
+    /**
+     * Prepares partitions for fetching: looks up their leaders at the source, and then aligns the local logs. The
+     * lookup comes first, so that no log is truncated to match a topic that was deleted and recreated at the source.
+     */
     private Future<?> locate(List<CopiedPartition> waiting) {
         return source.topics(waiting.stream().map(it -> it.key.topic()).collect(Collectors.toSet()))
                 .compose(topics -> {
@@ -217,7 +230,10 @@ final class RecordCopier {
         return found;
     }
 
-    /** Replicas reject batches of a higher epoch than the partition's, and clients from the source ignore metadata with a lower one. */
+    /**
+     * Raises the local leader epochs above the source's. Otherwise replicas would reject the copied batches, and
+     * clients that move here would ignore this cluster's metadata as outdated.
+     */
     private Future<Void> raiseEpochs(List<CopiedPartition> found) {
         List<ControllerRequest.EpochFloor> floors = found.stream()
                 .filter(it -> it.leaderEpoch <= it.sourceLeader.epoch())

@@ -19,7 +19,10 @@ import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartition;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopic;
 
-/** Translates between the start offsets of share groups and committed offsets, so that {@link GroupCopy} has one rule for both. */
+/**
+ * Translates between the start offsets of share groups and committed offsets, so that {@link GroupCopy} handles share
+ * groups and consumer groups alike.
+ */
 final class ShareOffsets {
     static final int VERSION = 0;
 

@@ -14,10 +14,11 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 
 /**
- * The whole batches of one fetched partition, ready for the log. Batches of the current format stay as they are.
+ * The complete batches that a fetch returned for one partition, ready to append. Batches in message format v2 are not
+ * re-encoded.
  *
  * @param lastEpoch the leader epoch of the last batch
- * @param highestProducerId -1 if no batch has one
+ * @param highestProducerId the highest producer id in the batches, or -1
  * @param hasGap whether compaction has removed a record at or after the fetched offset
  */
 record SourceBatches(
@@ -36,7 +37,8 @@ record SourceBatches(
      * Returns the whole batches of a fetch, or empty if there is none.
      *
      * @param fromOffset the fetch offset
-     * @param epochBefore the leader epoch of the log's last batch, or -1. Replicas compare epochs, so it replaces a missing or lower one
+     * @param epochBefore the leader epoch of the local log's last batch, or -1. Batches with a missing or lower epoch
+     *     get this one, because replicas need epochs that never decrease
      */
     static Optional<SourceBatches> of(MemoryRecords records, long fromOffset, int epochBefore) {
         ByteBuffer bytes = hasOldFormat(records) ? converted(records, fromOffset) : records.buffer();
@@ -62,7 +64,10 @@ record SourceBatches(
                         bytes.duplicate().limit(limit).slice(), first, end, epoch, producerId, hasGap));
     }
 
-    /** Converts each old batch to one new batch, so that the result is the same on every node. */
+    /**
+     * Converts batches of old message formats to v2. Each old batch becomes exactly one new batch, so that the result
+     * is the same on every node.
+     */
     private static ByteBuffer converted(MemoryRecords records, long fromOffset) {
         List<ByteBuffer> batches = new ArrayList<>();
         int position = 0;

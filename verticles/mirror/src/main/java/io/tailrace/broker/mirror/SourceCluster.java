@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The cluster that is copied. */
+/** The mirror's client for the source cluster. */
 final class SourceCluster implements MirrorSide {
     private static final Logger LOG = LoggerFactory.getLogger(SourceCluster.class);
     private static final int METADATA_VERSION = 12;
@@ -90,7 +90,7 @@ final class SourceCluster implements MirrorSide {
         others.addAll(brokers.values());
         others.remove(contact);
         return topics(contact, request).recover(first -> {
-            // Each broker may time out, so they are probed in parallel, with a request for no topics.
+            // The last known broker has failed. Probe all others in parallel, because each may time out.
             MetadataRequestData probe = request.duplicate().setTopics(List.of());
             List<Future<SourceTopics>> probes =
                     others.stream().map(other -> topics(other, probe)).toList();
@@ -103,7 +103,7 @@ final class SourceCluster implements MirrorSide {
     private Future<SourceTopics> topics(SocketAddress broker, MetadataRequestData request) {
         return this.<MetadataResponseData>ask(broker, request, METADATA_VERSION).map(response -> {
             String clusterId = Objects.requireNonNullElse(response.clusterId(), "");
-            // This cluster may have taken over the source's addresses.
+            // Check the cluster id, because after a migration the source's addresses may lead to this cluster.
             if (!settings.clusterId().orElse(clusterId).equals(clusterId)) {
                 throw new MirrorException(broker + " now belongs to a different cluster than the source.");
             }

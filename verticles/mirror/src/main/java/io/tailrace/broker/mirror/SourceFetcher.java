@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 final class SourceFetcher {
     private static final Logger LOG = LoggerFactory.getLogger(SourceFetcher.class);
     private static final int MAX_BYTES = 4 << 20;
-    /** Limits the responses of all brokers together. */
+    /** The maximum total size of the fetch responses in flight from all brokers of the source. */
     private static final int MAX_TOTAL_BYTES = 16 << 20;
 
     private static final int MAX_WAIT_MS = 500;
@@ -55,7 +55,7 @@ final class SourceFetcher {
     private final MirrorMeters meters;
     private final int broker;
 
-    /** False for brokers before Kafka 2.7. */
+    /** Whether the broker accepts the last fetched epoch in a fetch. It is false for brokers before Kafka 2.7. */
     private boolean comparesEpochs = true;
 
     private long rounds;
@@ -70,7 +70,10 @@ final class SourceFetcher {
         this.broker = broker;
     }
 
-    /** Fetches and appends once. The future never fails; a partition with a problem must be located again. */
+    /**
+     * Fetches and appends once. The future never fails; a partition with an error is marked as failed, so that its
+     * leader and offsets are looked up again.
+     */
     Future<Void> copy(List<CopiedPartition> partitions) {
         rounds++;
         sentAtMs = System.currentTimeMillis();
@@ -174,8 +177,9 @@ final class SourceFetcher {
     }
 
     /**
-     * Compares the log's last batch with the source's. A source that has lost a partition and got new records may have the same epochs and offsets again. The
-     * records of the response are dropped, and the next round fetches them again.
+     * Checks that the source has the same batch as the end of the local log. Epochs and offsets alone do not prove
+     * this, because a source that lost a partition may reuse both for new records. The fetched records are not
+     * appended; the next fetch reads them again.
      */
     private void verify(CopiedPartition partition, BatchIdentity ours, PartitionData data) {
         if (!partition.isVerifying
@@ -194,7 +198,8 @@ final class SourceFetcher {
             partition.unverifiedBatch = null;
             return;
         }
-        // If the source has accepted the log's last epoch, a newer one can only begin at the last offset.
+        // If the source found no divergence up to our last epoch but returns a batch of a newer epoch, only our last
+        // batch differs. Otherwise the whole log may differ.
         boolean isOnlyLastBatch =
                 comparesEpochs && partition.comparesEpoch && theirs.partitionLeaderEpoch() > partition.lastEpoch;
         long commonStart = Math.min(partition.startOffset, Math.max(0, data.logStartOffset()));
@@ -210,7 +215,10 @@ final class SourceFetcher {
                         : Future.succeededFuture(SourceBatches.of(records, offset, epoch)));
     }
 
-    /** The source keeps tombstones and markers for {@code delete.retention.ms}. After that, a gap may have held one for a record that is here. */
+    /**
+     * Halts a compacted partition that may have missed a tombstone or transaction marker. That is possible if the
+     * fetched offsets have a gap, and the partition has lagged for longer than {@code delete.retention.ms}.
+     */
     private void checkTombstones(CopiedPartition partition, @Nullable SourceBatches next) {
         if (partition.isEmpty()) {
             partition.completeAtMs = sentAtMs;
@@ -227,7 +235,10 @@ final class SourceFetcher {
         }
     }
 
-    /** The start of the mirror has raised the ids already, unless the source denied it a producer id. */
+    /**
+     * Raises this cluster's next producer id above those in the batches. This is rarely needed, because the mirror
+     * raises it at its start, unless the source refused to assign it an id.
+     */
     private Future<Void> avoidProducerIds(Collection<SourceBatches> batches) {
         long highest = batches.stream()
                 .mapToLong(SourceBatches::highestProducerId)
@@ -238,7 +249,10 @@ final class SourceFetcher {
                 : Future.succeededFuture();
     }
 
-    /** Advances log start offsets to the source's. A log that skips ahead restarts at a whole batch, even if the source starts inside it. */
+    /**
+     * Advances the local log start offsets to the source's. If a log must skip deleted records, it restarts at a batch
+     * boundary, even if the source's start offset lies inside that batch.
+     */
     private Future<?> followStarts(
             Map<CopiedPartition, PartitionData> served, Map<CopiedPartition, SourceBatches> batches) {
         Map<CopiedPartition, Long> starts = new HashMap<>();

@@ -35,15 +35,18 @@ record SourceGroup(
         boolean hasMembers,
         List<String> topics,
         Map<TopicPartition, OffsetFetchResponsePartition> offsets) {
-    /** The last version that asks for one group. */
+    /** The last version of OffsetFetch that asks for a single group. */
     static final int OFFSET_FETCH_VERSION = 7;
 
-    /** The last version that asks for one key. */
+    /** The last version of FindCoordinator that asks for a single key. */
     private static final int FIND_COORDINATOR_VERSION = 3;
 
     private static final Set<String> WITHOUT_MEMBERS = Set.of("", "Empty", "Dead");
 
-    /** Identifies a group. The two kinds keep their offsets in different places. */
+    /**
+     * Identifies a group. It includes the type, because share groups and consumer groups store their offsets
+     * separately.
+     */
     record Key(String id, boolean isShare) {}
 
     Key key() {
@@ -55,10 +58,12 @@ record SourceGroup(
     }
 
     /**
-     * Returns all groups with members or with offsets in these topics, and the expected ones. Fails unless every coordinator has listed its groups.
+     * Returns all groups with members or with offsets in these topics, and the expected ones. Fails unless every
+     * coordinator has listed its groups.
      *
-     * @param expected groups that had offsets earlier. One that is not listed may be hidden or between coordinators, so it is asked for by name
-     * @param stable whether to fail while a transaction has offsets that it may yet commit
+     * @param expected the groups that had offsets earlier. They are requested by name if no broker lists them, because
+     *     ACLs or a coordinator change can hide a group
+     * @param stable whether to fail while a group has uncommitted transactional offsets
      */
     static Future<List<SourceGroup>> read(
             SourceCluster source,
@@ -110,7 +115,7 @@ record SourceGroup(
                 });
     }
 
-    /** Returns empty if the login may not describe the group. */
+    /** Reads a group's offsets from its coordinator. Returns empty if the mirror's login may not describe the group. */
     private static Future<Optional<SourceGroup>> read(
             SourceCluster source,
             int broker,
@@ -127,7 +132,9 @@ record SourceGroup(
                                 broker, ShareOffsets.describe(id), ShareOffsets.VERSION)
                         .map(ShareOffsets::asCommitted)
                 : source.<OffsetFetchResponseData>ask(broker, request, OFFSET_FETCH_VERSION)
-                        .recover(failure -> failure instanceof UnsupportedVersionException // before Kafka 2.5
+                        .recover(failure -> failure
+                                        instanceof
+                                        UnsupportedVersionException // brokers before Kafka 2.5 lack requireStable
                                 ? source.ask(broker, request.setRequireStable(false), OFFSET_FETCH_VERSION)
                                 : Future.failedFuture(failure));
         return fetched.map(response -> {

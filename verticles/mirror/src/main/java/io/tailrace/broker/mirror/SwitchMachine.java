@@ -10,50 +10,77 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Decides the steps of one switch, in which the copies of some topics become the originals. It does no I/O and reads no clock; {@link MirrorSwitch} runs the step
- * of each state and returns its result as an event.
+ * Decides the steps of one switch, in which mirrored topics stop following the source and become writable. It does no
+ * I/O and reads no clock; {@link MirrorSwitch} runs the step of each state and returns its result as an event.
  *
- * <p>Kafka has no read-only mode, so the operator cuts the clients off, and the switch checks that nothing moves. The machine's state is not stored. Every step
- * before {@link State#COMMITTING} can be repeated and leaves the topics following, so the operator runs the command again after a crash.
+ * <p>Kafka has no read-only mode, so the operator stops the source's clients, and the switch checks that no offset
+ * there changes. The machine's state is not stored. Every step before {@link State#COMMITTING} can be repeated and
+ * leaves the topics mirrored, so the operator runs the command again after a crash.
  */
 final class SwitchMachine {
     /** The states in their order. Each names the event that ends it. */
     enum State {
-        /** Copies topics, rules and quotas, and selects the topics: {@link Event.Surveyed}. */
+        /** Copies topics, ACLs and quotas, and selects the topics to switch. Ends with {@link Event.Surveyed}. */
         SURVEYING,
-        /** Reads the source's ends and groups: {@link Event.Sampled}. */
+        /** Reads the source's end offsets and group offsets. Ends with {@link Event.Sampled}. */
         SAMPLING,
-        /** Reads them again after the quiet time: {@link Event.Sampled}. */
+        /**
+         * Reads the source's offsets again after {@code --quiet-ms}, to check that its clients have stopped. Ends with
+         * {@link Event.Sampled}.
+         */
         RESAMPLING,
-        /** Ends a dry run. Reads the ends of the copies: {@link Event.Ends}. */
+        /**
+         * The last state of a dry run: reads the local end offsets to report the remaining lag. Ends with
+         * {@link Event.Ends}.
+         */
         ESTIMATING,
-        /** Has the source abort its open transactions: {@link Event.Done} when none is left. */
+        /** Makes the source abort its open transactions. Ends with {@link Event.Done} when none is left. */
         ABORTING_AT_SOURCE,
-        /** Reads the source's final ends: {@link Event.SourceEnds}. */
+        /** Reads the source's final end offsets. Ends with {@link Event.SourceEnds}. */
         READING_ENDS,
-        /** Reads the stable ends of the copies, which all replicas in sync have: {@link Event.Ends}. */
+        /**
+         * Polls the local last stable offsets until they reach the source's end offsets. Each poll ends with
+         * {@link Event.Ends}.
+         */
         AWAITING_COPIES,
-        /** Copies the final offsets of groups: {@link Event.GroupsCopied}. */
+        /** Copies the final offsets of groups. Ends with {@link Event.GroupsCopied}. */
         COPYING_GROUPS,
-        /** Reads the source once more: {@link Event.Verified}. */
+        /**
+         * Checks that the source's end offsets have not changed during the switch. Ends with {@link Event.Verified}.
+         */
         VERIFYING,
-        /** Begins a forced switch. Reads the ends of the copies: {@link Event.Ends}. */
+        /**
+         * Begins a forced switch: reads the local end offsets, at which the topics are switched. Ends with
+         * {@link Event.Ends}.
+         */
         READING_COPIES,
-        /** Stores that transactions must be aborted here, so that a crash does not hide them: {@link Event.Done}. */
+        /**
+         * Stores a flag that the source's open transactions must still be aborted here, so that a crash cannot skip
+         * that. Ends with {@link Event.Done}.
+         */
         MARKING,
-        /** Changes the metadata, after which the topics accept writes: {@link Event.Done}. */
+        /** Changes the metadata, after which the topics accept writes. Ends with {@link Event.Done}. */
         COMMITTING,
-        /** Asks the leaders whether they have begun their new epochs: {@link Event.Done}. */
+        /** Waits until the leaders have begun their new epochs. Ends with {@link Event.Done}. */
         AWAITING_LEADERS,
-        /** Copies the members of groups: {@link Event.Done}. */
+        /** Copies the members of groups. Ends with {@link Event.Done}. */
         COPYING_MEMBERS,
-        /** Aborts the source's open transactions in marked topics, and removes the marks: {@link Event.Done}. */
+        /**
+         * After a forced switch, aborts the transactions that the source's producers left open in the local logs. Ends
+         * with {@link Event.Done}.
+         */
         ABORTING_HERE
     }
 
-    /** The result of a step. Obstacles are sentences about data that the switch would leave behind. */
+    /**
+     * The result of a step. In its subtypes, {@code obstacles} are messages about data that the switch would leave
+     * behind.
+     */
     sealed interface Event {
-        /** @param awaitsAbort whether an earlier forced switch has left a mark */
+        /**
+         * @param awaitsAbort whether an earlier forced switch was interrupted before it aborted the source's open
+         *     transactions
+         */
         record Surveyed(Set<String> topics, List<String> obstacles, boolean awaitsAbort) implements Event {}
 
         /** @param groups the committed offsets of each group that has some */
@@ -72,7 +99,7 @@ final class SwitchMachine {
 
         record Done() implements Event {}
 
-        /** Can end any step. */
+        /** The current step has failed. This event can occur in any state. */
         record Failed(String reason, boolean isRetriable) implements Event {}
     }
 
@@ -86,14 +113,17 @@ final class SwitchMachine {
 
     private static final long RETRY_BACKOFF_MS = 25;
 
-    /** The time for the steps that follow the change of the metadata. */
+    /** The time limit for the steps after the topics have become writable. */
     private static final long TAKE_OVER_TIMEOUT_MS = 5_000;
 
     private final MirrorCommand.Switch command;
     private final Set<String> obstacles = new LinkedHashSet<>();
     private final List<String> warnings = new ArrayList<>();
 
-    /** The obstacles of a forced switch. It switches the topics in spite of them, and then fails. */
+    /**
+     * Messages about the data that a forced switch leaves behind. It switches the topics anyway, and then fails with
+     * these messages.
+     */
     private final List<String> leftBehind = new ArrayList<>();
 
     private State state = State.SURVEYING;
@@ -105,7 +135,7 @@ final class SwitchMachine {
     private int sourceEpoch = -1;
     private long groupCount;
 
-    /** @param deadlineMs no topic is switched later, because the command does not wait any longer */
+    /** @param deadlineMs no topic is switched after this time, because the command line has then stopped waiting */
     SwitchMachine(MirrorCommand.Switch command, long deadlineMs) {
         this.command = command;
         this.deadlineMs = deadlineMs;
@@ -255,7 +285,10 @@ final class SwitchMachine {
         };
     }
 
-    /** Enters the next state if no topic is waited for, and otherwise repeats this one until the deadline. */
+    /**
+     * Enters the next state if {@code waiting} lists no topic, and otherwise repeats the current state until the
+     * deadline.
+     */
     private Effect await(Set<String> waiting, String sentence, State next, long nowMs) {
         return waiting.isEmpty()
                 ? enter(next)
@@ -270,7 +303,7 @@ final class SwitchMachine {
         }
     }
 
-    /** Returns the topics in which {@code actual} lacks an offset of {@code expected}. */
+    /** Returns the topics in which an offset of {@code actual} is missing or differs from {@code expected}. */
     private static Set<String> differing(Map<TopicPartition, Long> expected, Map<TopicPartition, Long> actual) {
         return expected.entrySet().stream()
                 .filter(it -> !it.getValue().equals(actual.get(it.getKey())))
@@ -309,7 +342,10 @@ final class SwitchMachine {
                                 + ". Producers can write here now.");
     }
 
-    /** Only a dry run has a report in spite of obstacles. */
+    /**
+     * Ends the switch with its report. The switch fails if it has left data behind, except in a dry run, which only
+     * lists the problems.
+     */
     private Effect report(String headline) {
         List<String> lines = new ArrayList<>(List.of(headline));
         obstacles.forEach(it -> lines.add("It would fail now. " + it));

@@ -25,10 +25,10 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Creates the source's topics here, and keeps partition counts and settings equal until the switch. */
 record TopicCopy(SourceCluster source, OwnCluster own) {
-    /** Keeps a response with the topics' settings at a few hundred KB. */
+    /** The number of topics in one DescribeConfigs request, which keeps the response at a few hundred KB. */
     private static final int TOPICS_PER_REQUEST = 200;
 
-    /** Returns the chosen topics of the source that have no copy here. */
+    /** Returns the source's topics that the mirror should copy, and that it has not created here. */
     List<String> uncopied(SourceTopics topics) {
         Predicate<String> isChosen = source.settings().topics();
         return topics.byName().values().stream()
@@ -46,7 +46,9 @@ record TopicCopy(SourceCluster source, OwnCluster own) {
         return topic.isInternal() || Topic.isInternal(topic.name());
     }
 
-    /** Adds a problem for each chosen topic that it cannot copy. */
+    /**
+     * Creates or updates the selected topics here. Adds a problem to {@code notes} for each topic that it cannot copy.
+     */
     Future<?> run(SourceTopics topics, MirrorNotes notes) {
         Predicate<String> isChosen = source.settings().topics();
         Predicate<String> matches = source.settings().patterns();
@@ -102,7 +104,10 @@ record TopicCopy(SourceCluster source, OwnCluster own) {
                         .otherwiseEmpty()));
     }
 
-    /** A topic with unknown settings is not created: this cluster's retention might delete its records. */
+    /**
+     * Creates or updates one topic. It fails if the source does not reveal the topic's settings, because this cluster's
+     * default retention might delete the records.
+     */
     private Future<Void> copy(
             DescribeConfigsResult described, SourceTopics topics, Map<String, String> defaults, MirrorNotes notes) {
         MirrorException.check("DescribeConfigs at the source", described.errorCode(), null);
