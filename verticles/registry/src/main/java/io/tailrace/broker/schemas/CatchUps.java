@@ -14,17 +14,25 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.jspecify.annotations.Nullable;
 
-/** Brings a tail to the end of its topic. Calls during one round share the next, so the leader gets one request at a time. Runs on the registry's context. */
+/**
+ * Waits until this node has read {@code _schemas} to its end. Concurrent calls share a request for the end offset, so
+ * the leader gets one request at a time. Runs on the registry's context.
+ */
 final class CatchUps {
 
-    private static final long PATIENCE_MS = 3_000;
+    private static final long TIMEOUT_MS = 3_000;
 
-    /** Until the topic is loaded, a request has nothing to fall back on. */
-    private static final long LOAD_PATIENCE_MS = 10_000;
+    /**
+     * The timeout for catching up before the topic has been loaded once. It is longer than usual, because there is no
+     * older state to respond from.
+     */
+    private static final long LOAD_TIMEOUT_MS = 10_000;
 
     private static final Backoff BACKOFF = Backoff.fixed(50);
 
-    /** For so long after a failed round, reads do not wait for the same leader again. */
+    /**
+     * For this long after a failed catch-up, reads use the loaded state at once, unless the topic gets a new leader.
+     */
     private static final long OUTAGE_NS = TimeUnit.SECONDS.toNanos(30);
 
     private record Outage(int leaderEpoch, long sinceNs) {}
@@ -40,7 +48,10 @@ final class CatchUps {
         this.tail = tail;
     }
 
-    /** Completes when the tail has all that was committed before this call. Fails with a {@link RegistryException}. */
+    /**
+     * Completes when this node has applied all records that were committed before this call. Fails with a
+     * {@link RegistryException}.
+     */
     Future<Void> catchUp() {
         Promise<Void> round = next == null ? Promise.promise() : next;
         next = round;
@@ -68,12 +79,12 @@ final class CatchUps {
             return;
         }
         int leaderEpoch = ports.leaderEpoch();
-        long patienceMs = tail.isLoaded() ? PATIENCE_MS : LOAD_PATIENCE_MS;
-        endOffset(Deadline.after(patienceMs))
-                .timeout(patienceMs, TimeUnit.MILLISECONDS)
+        long timeoutMs = tail.isLoaded() ? TIMEOUT_MS : LOAD_TIMEOUT_MS;
+        endOffset(Deadline.after(timeoutMs))
+                .timeout(timeoutMs, TimeUnit.MILLISECONDS)
                 .recover(failure -> Future.failedFuture(RegistryError.NO_LEADER.because(
                         "The leader of " + RegistryRecord.TOPIC + " is unreachable; retry in a moment")))
-                .compose(end -> tail.reach(end, patienceMs))
+                .compose(end -> tail.reach(end, timeoutMs))
                 .onComplete(done -> {
                     outage = done.failed() ? new Outage(leaderEpoch, System.nanoTime()) : null;
                     round.handle(done);

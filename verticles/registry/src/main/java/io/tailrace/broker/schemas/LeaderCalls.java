@@ -20,7 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes changes to the leader of {@code _schemas}, and retries while the leader moves. Runs on the registry's context.
+ * Sends write requests to the leader of {@code _schemas}, and retries during a leader change. Runs on the registry's
+ * context.
  *
  * <p>Messages are plain buffers: a node of an earlier release would fail at an unknown codec.
  */
@@ -29,13 +30,13 @@ final class LeaderCalls {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderCalls.class);
 
     private static final Backoff BACKOFF = Backoff.fixed(100);
-    private static final long REPLY_MS = SchemaWriter.PATIENCE_MS + 2_000;
+    private static final long REPLY_MS = SchemaWriter.TIMEOUT_MS + 2_000;
 
     private final RegistryPorts ports;
     private final Function<RegistryRequest, Future<WriteOutcome>> local;
     private final NodeChannel<RegistryRequest, WriteOutcome> channel;
 
-    /** @param local decides if this node leads */
+    /** @param local handles a request when this node is the leader */
     LeaderCalls(RegistryPorts ports, Function<RegistryRequest, Future<WriteOutcome>> local) {
         this.ports = ports;
         this.local = local;
@@ -43,7 +44,7 @@ final class LeaderCalls {
                 ports.vertx(), ports.metadata(), Addresses::schemas, RegistryRequest.class, WriteOutcome.class);
     }
 
-    /** Takes the changes that other nodes forward. */
+    /** Starts handling the write requests that other nodes forward to this one. */
     MessageConsumer<?> serve() {
         return channel.serve(ports.nodeId(), request -> local.apply(request).otherwise(bug -> {
             LOG.error("a forwarded request to the schema registry failed", bug);

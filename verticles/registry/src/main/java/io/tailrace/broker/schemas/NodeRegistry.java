@@ -31,10 +31,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The schema registry of one node. It decides about each request with its own state first. Only a request that would write goes to the leader, so all others
- * work while this is the last node up.
+ * The schema registry of one node. It evaluates each request against its own state first. Only a request that would
+ * write goes to the leader, so reads work even if all other nodes are down.
  *
- * <p>Any thread. Without the topic it has no thread, timer or subscription.
+ * <p>Thread-safe. While {@code _schemas} does not exist, it has no thread, timer or subscription.
  */
 public final class NodeRegistry implements SchemaRegistry {
 
@@ -55,7 +55,7 @@ public final class NodeRegistry implements SchemaRegistry {
         this.host = new RegistryHost(ports, workers);
     }
 
-    /** Follows the topic from now on, whenever it exists. */
+    /** Starts reading {@code _schemas}, now or as soon as the topic is created. */
     public void start() {
         if (isEnabled) {
             ports.metadata().onChange(image -> checkTopic());
@@ -83,7 +83,8 @@ public final class NodeRegistry implements SchemaRegistry {
         VisitorRights rights = new VisitorRights(visitor);
         Supplier<Future<RegistryDecision>> decide = () -> workers.decide(state(), request, rights);
         if (RegistryApi.readsSchemaById(request)) {
-            // Clients treat "not found" as final, so a node that cannot catch up reports that instead.
+            // Before rejecting the request, read the latest schemas and try again. If that read fails, return its
+            // error, because clients treat "not found" as final.
             return decide.get()
                     .recover(failure -> failure instanceof RegistryException
                             ? onHost(host::catchUp).compose(current -> decide.get())

@@ -14,13 +14,16 @@ import java.util.Optional;
 import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
-/** The registry's work with its topic, on one context: follows it while it exists, creates it for the first change, and routes changes. */
+/**
+ * Connects the registry to the topic {@code _schemas}: reads it while it exists, creates it for the first write, and
+ * sends writes to its leader. Runs on one context.
+ */
 final class RegistryHost {
 
-    private static final long WRITE_PATIENCE_MS = 15_000;
+    private static final long WRITE_TIMEOUT_MS = 15_000;
     private static final long READ_BACK_MS = 5_000;
 
-    /** The parts for one incarnation of the topic. */
+    /** The reader and the writer of {@code _schemas}. They are replaced if the topic is deleted and created again. */
     private record Following(SchemaTail tail, CatchUps catchUps, SchemaWriter writer) {}
 
     private final RegistryPorts ports;
@@ -36,7 +39,7 @@ final class RegistryHost {
         this.leader = new LeaderCalls(ports, this::writeHere);
     }
 
-    /** Any thread. */
+    /** Returns the reader of {@code _schemas}, or empty if the topic does not exist. Thread-safe. */
     Optional<SchemaTail> tail() {
         return Optional.ofNullable(following).map(Following::tail);
     }
@@ -45,19 +48,22 @@ final class RegistryHost {
         current();
     }
 
-    /** See {@link CatchUps#catchUp}. */
+    /** Completes when this node has applied all records that were committed before this call. */
     Future<Void> catchUp() {
         return current().map(it -> it.catchUps().catchUp()).orElseGet(Future::succeededFuture);
     }
 
-    /** See {@link CatchUps#refresh}. */
+    /** Like {@link #catchUp}, but succeeds with the loaded state while the leader is unreachable. */
     Future<Void> refresh() {
         return current().map(it -> it.catchUps().refresh()).orElseGet(Future::succeededFuture);
     }
 
-    /** Returns the leader's response, if possible after this node has the change too. */
+    /**
+     * Sends a write to the leader and returns its response. It first waits a few seconds for this node's state to
+     * include the change.
+     */
     Future<RegistryResponse> write(RegistryRequest request) {
-        long deadlineMs = System.currentTimeMillis() + WRITE_PATIENCE_MS;
+        long deadlineMs = System.currentTimeMillis() + WRITE_TIMEOUT_MS;
         return ports.topics()
                 .find(RegistryRecord.TOPIC)
                 .map(topic -> usable(topic.orElseThrow(() -> RegistryError.NO_LEADER.because(
@@ -69,7 +75,10 @@ final class RegistryHost {
                         .transform(any -> Future.succeededFuture(outcome.response())));
     }
 
-    /** A producer or an operator may have created the topic with other settings. A mirrored one has its writer elsewhere. */
+    /**
+     * Returns the topic, or throws if the registry must not write to it. That is so if it was created with unsafe
+     * settings, or if it is mirrored from another cluster.
+     */
     private static TopicImage usable(TopicImage topic) {
         String policy = topic.configs().getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "");
         if (topic.partitions().size() != 1 || !policy.strip().equals(TopicConfig.CLEANUP_POLICY_COMPACT)) {
@@ -90,7 +99,10 @@ final class RegistryHost {
                         RegistryError.NO_LEADER, "Node " + ports.nodeId() + " has no " + RegistryRecord.TOPIC, true)));
     }
 
-    /** Returns the parts for the topic of the newest image. */
+    /**
+     * Returns the reader and writer of {@code _schemas}, after starting or stopping them to match the current metadata.
+     * Returns empty if the topic does not exist.
+     */
     private Optional<Following> current() {
         Optional<PartitionKey> wanted = ports.topic().filter(any -> !isStopped).map(it -> PartitionKey.of(it, 0));
         if (!wanted.equals(tail().map(SchemaTail::partition))) {
@@ -106,7 +118,8 @@ final class RegistryHost {
         if (consumer == null) {
             consumer = leader.serve();
         }
-        // Twice the capacity: a copied topic, or a leader with a larger heap, may exceed it.
+        // Allow twice this node's limit for registrations, because a mirror or a leader with a larger heap may have
+        // written more.
         SchemaTail tail = new SchemaTail(ports, partition, 2 * RegistryWorkers.CAPACITY_BYTES);
         tail.follow();
         return new Following(tail, new CatchUps(ports, tail), new SchemaWriter(ports, tail, workers));

@@ -31,12 +31,12 @@ public record RegistryPorts(
         return metadata.image().topic(RegistryRecord.TOPIC);
     }
 
-    /** The topic's one partition, which names its leader. */
+    /** Returns the only partition of {@code _schemas}, or empty if the topic does not exist. */
     Optional<PartitionImage> partition() {
         return topic().map(topic -> topic.partitions().getFirst());
     }
 
-    /** The epoch of the topic's leader; -1 without the topic. */
+    /** Returns the leader epoch of {@code _schemas}, or -1 if the topic does not exist. */
     int leaderEpoch() {
         return partition().map(PartitionImage::leaderEpoch).orElse(-1);
     }

@@ -12,7 +12,9 @@ import io.vertx.core.WorkerExecutor;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the registry's decisions and parsers off the event loops. Any thread; futures complete on the caller's context. */
+/**
+ * Runs the registry's decisions and parsers off the event loops. Thread-safe; futures complete on the caller's context.
+ */
 final class RegistryWorkers {
 
     /** Registrations are rejected when the schemas take this share of the heap. */
@@ -24,7 +26,7 @@ final class RegistryWorkers {
     private final RegistryPorts ports;
     private final ParsedSchemas parsed = new ParsedSchemas(CACHE_BYTES);
 
-    /** For requests with a schema: slow comparisons must not delay reads. */
+    /** Separate threads for requests that contain a schema, so that slow compatibility checks do not delay reads. */
     private final WorkerExecutor comparing;
 
     private @Nullable RegistryApi api;
@@ -43,7 +45,7 @@ final class RegistryWorkers {
         return request.isGet() ? ports.vertx().executeBlocking(work, false) : comparing.executeBlocking(work, false);
     }
 
-    /** Made by the first request, so that a node without schemas loads none of it. */
+    /** Creates the API on first use, so that a node without schemas does not load its classes. */
     private synchronized RegistryApi api() {
         if (api == null) {
             api = new RegistryApi(

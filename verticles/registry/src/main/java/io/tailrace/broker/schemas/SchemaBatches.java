@@ -30,12 +30,15 @@ final class SchemaBatches {
 
     private static final Logger LOG = LoggerFactory.getLogger(SchemaBatches.class);
 
-    /** With the longest subjects, the tombstones of a batch stay below {@code max.message.bytes}. */
+    /**
+     * The maximum number of records in a batch. This many tombstones stay below {@code max.message.bytes}, even with
+     * the longest subject names.
+     */
     private static final int MAX_RECORDS = 200;
 
     private SchemaBatches() {}
 
-    /** Returns the records of one change in parts that each fit into a batch; only the deletion of many versions has several. */
+    /** Splits the records of one change into batches. Only the deletion of many versions needs more than one. */
     static List<List<RegistryRecord>> split(List<RegistryRecord> records) {
         List<List<RegistryRecord>> parts = new ArrayList<>();
         for (int start = 0; start < records.size(); start += MAX_RECORDS) {
@@ -57,7 +60,7 @@ final class SchemaBatches {
     /**
      * Applies the committed records of a read, and releases it. Reads files, so it runs on a worker.
      *
-     * @return the offset behind the last batch
+     * @return the offset after the last batch
      * @throws RegistryException if the state grows beyond {@code maxBytes}
      */
     static long apply(Read.Result read, long fromOffset, RegistryState state, long maxBytes) {

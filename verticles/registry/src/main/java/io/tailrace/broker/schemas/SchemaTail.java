@@ -22,9 +22,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows one incarnation of {@code _schemas} at its leader, and applies the committed records to the state. An idle tail has one read parked there.
+ * Reads {@code _schemas} from its leader, and applies the committed records to the state. When it has caught up, it
+ * waits for more in a long poll. A recreated topic gets a new instance.
  *
- * <p>Runs on the registry's context; {@link #state} and {@link #isLoaded} are for any thread.
+ * <p>Runs on the registry's context; {@link #state} and {@link #isLoaded} are thread-safe.
  */
 final class SchemaTail {
 
@@ -65,13 +66,13 @@ final class SchemaTail {
         return state;
     }
 
-    /** Whether the state has once had all records. Before that it may lack any subject. */
+    /** Returns true once the topic has been read to its end. Before that, any subject may be missing from the state. */
     boolean isLoaded() {
         return isLoaded;
     }
 
-    /** Completes when the records before this offset are applied; fails if that takes longer than the patience. */
-    Future<Void> reach(long wanted, long patienceMs) {
+    /** Completes when the records before {@code wanted} are applied, or fails after the timeout. */
+    Future<Void> reach(long wanted, long timeoutMs) {
         if (end != null) {
             return Future.failedFuture(end);
         }
@@ -80,7 +81,7 @@ final class SchemaTail {
         }
         Waiter waiter = new Waiter(wanted, Promise.promise());
         waiters.add(waiter);
-        long timer = ports.vertx().setTimer(Math.max(1, patienceMs), late -> waiter.reached()
+        long timer = ports.vertx().setTimer(Math.max(1, timeoutMs), late -> waiter.reached()
                 .tryFail(RegistryError.TIMED_OUT.because(
                         "This node has read " + RegistryRecord.TOPIC + " to offset " + offset + " of " + wanted)));
         return waiter.reached().future().andThen(done -> {
@@ -142,7 +143,10 @@ final class SchemaTail {
         return Future.succeededFuture();
     }
 
-    /** The log has lost records, or begins later than offset 0. */
+    /**
+     * Discards the state and restarts at {@code startOffset}, after a read was out of range. That happens if the log
+     * has lost records, or begins after offset 0.
+     */
     private Future<Void> reload(long startOffset) {
         if (offset > 0) {
             LOG.warn("{} no longer has offset {}; the schema registry loads it again", RegistryRecord.TOPIC, offset);

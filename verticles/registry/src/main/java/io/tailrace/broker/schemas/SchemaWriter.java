@@ -23,17 +23,18 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 
 /**
- * Decides about changes on the leader of {@code _schemas}, one at a time.
+ * Evaluates and commits write requests on the leader of {@code _schemas}, one at a time.
  *
- * <p>Each change first waits until the state has the whole log, with records that a former leader or a timed-out append left there. It then appends in the
- * same leader epoch. The log rejects an append of an older epoch, so two leaders never assign one id.
+ * <p>Each change first waits until the state includes the whole log, even records that a former leader or a timed-out
+ * append left there. It then appends in the same leader epoch. The log rejects an append of an older epoch, so two
+ * leaders never assign one id.
  *
  * <p>Runs on the registry's context.
  */
 final class SchemaWriter {
 
-    /** From the arrival of a change to its reply. */
-    static final long PATIENCE_MS = 10_000;
+    /** The maximum time from the arrival of a write request to its reply. */
+    static final long TIMEOUT_MS = 10_000;
 
     private static final int MAX_WAITING_BYTES = 8 << 20;
     private static final int REQUEST_BYTES = 4 << 10;
@@ -58,9 +59,12 @@ final class SchemaWriter {
         this.workers = workers;
     }
 
-    /** Decides about an authorized request, and commits the result. Fails only by a bug. */
+    /**
+     * Evaluates an authorized request, and commits its records. Errors are reported in the outcome; the future fails
+     * only by a bug.
+     */
     Future<WriteOutcome> write(RegistryRequest request) {
-        Change change = new Change(request, System.currentTimeMillis() + PATIENCE_MS, Promise.promise());
+        Change change = new Change(request, System.currentTimeMillis() + TIMEOUT_MS, Promise.promise());
         if (waitingBytes + change.sizeBytes() > MAX_WAITING_BYTES) {
             return Future.succeededFuture(
                     WriteOutcome.failed(RegistryError.BUSY, "Too many changes wait; retry in a moment", false));
@@ -86,7 +90,7 @@ final class SchemaWriter {
                 }));
     }
 
-    /** Has an error unless this node leads in this epoch. */
+    /** Returns the log end offset. The result has an error unless this node leads the partition in this epoch. */
     private Future<ListOffsets.Result> logEnd(int leaderEpoch) {
         ListOffsets.Part part =
                 new ListOffsets.Part(tail.partition(), leaderEpoch, ListOffsetsRequest.LATEST_TIMESTAMP);
@@ -95,7 +99,10 @@ final class SchemaWriter {
                 .otherwise(failure -> ListOffsets.Result.refused(BusException.errorOf(failure)));
     }
 
-    /** Never {@code ports.logs()}: it would take an outdated decision to the next leader, without the epoch. */
+    /**
+     * Sends a request to the local shard. It must not use {@code ports.logs()}, which ignores leader epochs and would
+     * forward an outdated write to the next leader.
+     */
     private <R> Future<R> askOwnShard(LogRequest<R> request) {
         return ports.bus().ask(ports.bus().shardOf(tail.partition()), request);
     }
@@ -142,7 +149,10 @@ final class SchemaWriter {
                 .otherwise(failure -> Append.Result.refused(BusException.errorOf(failure)));
     }
 
-    /** After most errors the batch may still be committed. */
+    /**
+     * Converts an append error to an outcome. After most errors the batch may still be committed, so only a repeatable
+     * request may be retried.
+     */
     private static WriteOutcome failed(Errors error, RegistryRequest request) {
         if (error == Errors.MESSAGE_TOO_LARGE || error == Errors.RECORD_LIST_TOO_LARGE) {
             return WriteOutcome.failed(

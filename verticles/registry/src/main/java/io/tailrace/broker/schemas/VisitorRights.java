@@ -10,7 +10,10 @@ import io.tailrace.schemas.registry.RegistryRights;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The broker's rules, as the registry asks for them. A token for pages is for records: it may read schemas, and change none. */
+/**
+ * Checks a registry request against the broker's ACLs. A client with a gateway token for web pages may read schemas,
+ * but not change them.
+ */
 record VisitorRights(Visitor visitor) implements RegistryRights {
 
     private static final int MAX_DETAIL_CHARS = 100;

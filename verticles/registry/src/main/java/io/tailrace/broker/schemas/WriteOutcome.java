@@ -5,9 +5,10 @@ import io.tailrace.schemas.registry.RegistryError;
 import io.tailrace.schemas.registry.RegistryResponse;
 
 /**
- * The leader's reply to a change. It travels between nodes, so new components go at the end.
+ * The leader's reply to a write request. Nodes serialize it for each other, so new record components must be added at
+ * the end.
  *
- * @param endOffset the response is true of the records before it
+ * @param endOffset the response reflects all records of {@code _schemas} before this offset
  * @param mayRetry whether the response is an error that another attempt may avoid
  */
 record WriteOutcome(RegistryResponse response, long endOffset, boolean mayRetry) {
