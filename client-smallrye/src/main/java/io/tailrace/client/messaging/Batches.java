@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Groups the items of a stream into lists. It requests items only while its subscriber has demand. Its state belongs to one context. */
 final class Batches<T> implements MultiSubscriber<T> {
 
-    /** The records of one fetch arrive within this time. */
+    /** How long a batch waits for more items. This is long enough for all records of one fetch to arrive. */
     private static final long LINGER_MS = 5;
 
     private final Context context;
@@ -83,7 +83,10 @@ final class Batches<T> implements MultiSubscriber<T> {
         advance();
     }
 
-    /** Items that still wait here are not acknowledged, so the group delivers them again. */
+    /**
+     * Forwards the failure and drops the incomplete batch. Its records are not acknowledged, so the group delivers them
+     * again.
+     */
     @Override
     public void onFailure(Throwable failure) {
         context.runOnContext(ended -> downstream.fail(failure));

@@ -78,7 +78,8 @@ final class Channel {
                         .ifPresent(value -> all.put(each.substring(ALL_CHANNELS.length()), value));
             }
         }
-        // The property names do not list it under this name if it comes from an environment variable.
+        // Look up kafka.bootstrap.servers explicitly. If an environment variable sets it, getPropertyNames() lists it
+        // with a different spelling.
         application.getOptionalValue(ALL_CHANNELS + BROKERS, String.class).ifPresent(value -> all.put(BROKERS, value));
         for (String each : config.getPropertyNames()) {
             config.getOptionalValue(each, String.class).ifPresent(value -> all.put(each, value));

@@ -29,7 +29,8 @@ final class ChannelDeserializer {
         this.channel = channel.name();
         this.isKey = isKey;
         this.deserializer = channel.properties().deserializer(isKey);
-        // As in SmallRye's connector, a dead letter queue gets unreadable records whatever the first setting says.
+        // As in SmallRye's connector, unreadable records go to a dead letter queue even if
+        // fail-on-deserialization-failure is false.
         this.deliversNull = !channel.is("fail-on-deserialization-failure", true)
                 && !channel.text("failure-strategy", "").equals("dead-letter-queue");
         String setting = (isKey ? "key" : "value") + "-deserialization-failure-handler";
@@ -44,7 +45,10 @@ final class ChannelDeserializer {
         }
     }
 
-    /** Returns true if {@link #read} calls a handler. Handlers are written for a polling thread, and wait for their retries. */
+    /**
+     * Returns true if {@link #read} may block, because it calls a failure handler. Handlers expect a polling thread,
+     * and sleep between their retries.
+     */
     boolean mayBlock() {
         return handler != null;
     }

@@ -34,8 +34,8 @@ final class ChannelTransactions<T> implements KafkaTransactions<T>, MessagePubli
     ChannelTransactions(OutgoingChannel outgoing) {
         this.outgoing = outgoing;
         if (!outgoing.channel().text("transactional.id", "").isEmpty()) {
-            // Ends the open transaction of a former instance. Incoming channels would wait for the offsets that it
-            // holds.
+            // An empty transaction aborts any that a previous instance left open. Its pending offsets would otherwise
+            // block the incoming channels.
             outgoing.producer()
                     .inTransaction(empty -> Uni.createFrom().voidItem())
                     .subscribe()
@@ -133,7 +133,10 @@ final class ChannelTransactions<T> implements KafkaTransactions<T>, MessagePubli
             return isMarkedForAbort;
         }
 
-        /** Completes when the transaction may be committed. */
+        /**
+         * Completes when all records of the transaction are written. Fails if the application has marked the
+         * transaction for abort.
+         */
         Uni<Void> finish() {
             return isMarkedForAbort
                     ? Uni.createFrom().failure(new TransactionAbortedException("the transaction is marked for abort"))

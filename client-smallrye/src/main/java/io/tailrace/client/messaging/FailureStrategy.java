@@ -54,7 +54,10 @@ final class FailureStrategy {
         return kind;
     }
 
-    /** Completes when the records are acknowledged. If it fails, the channel ends. */
+    /**
+     * Applies the strategy to failed records. Completes when they are skipped or dead-lettered, and acknowledged. If
+     * the result fails, the channel stops.
+     */
     CompletionStage<Void> apply(List<Delivery<byte[], byte[]>> deliveries, Throwable cause) {
         Uni<?> applied = kind == Kind.FAIL
                 ? Uni.createFrom().failure(cause)
@@ -114,7 +117,7 @@ final class FailureStrategy {
         return Optional.ofNullable(fatal.getNow(null));
     }
 
-    /** Fails when the channel ends, and never emits an item. */
+    /** Returns a stream without items that fails when a fatal error stops the channel. */
     <T> Multi<T> end() {
         // A copy, because a subscriber that cancels would cancel the future for all.
         return Uni.createFrom().completionStage(fatal::copy).onItem().transformToMulti(cause -> Multi.createFrom()

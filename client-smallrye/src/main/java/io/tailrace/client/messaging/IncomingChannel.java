@@ -56,7 +56,8 @@ final class IncomingChannel {
     }
 
     Multi<Message<?>> messages() {
-        // One at a time, so that no transaction commits past a record whose dead letter is still in flight.
+        // Deserialize one record at a time, so that no transaction commits an offset beyond a record whose dead letter
+        // is still being written.
         Multi<Received> received = client.consumer(new ByteArrayDeserializer(), new ByteArrayDeserializer())
                 .join(channel.properties().apply(membership()))
                 .onItem()

@@ -7,16 +7,24 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Settles the records of one incoming message. It travels in the message's metadata, where a transaction finds it. */
+/**
+ * Acknowledges or redelivers the records of one incoming message. It is part of the message's metadata, so that a
+ * transaction can find it.
+ */
 final class Receipt {
 
     private final FailureStrategy strategy;
     private final List<Delivery<byte[], byte[]>> deliveries;
 
-    /** True once the records are being delivered again, so that this message no longer stands for them. */
+    /**
+     * True once the consumer has rewound to deliver these records again. An ack of this older message is then ignored.
+     */
     private volatile boolean isRewound;
 
-    /** True if a transaction failed for a reason other than these records, which the failure strategy must not blame. */
+    /**
+     * True if a nack must bypass the failure strategy, because the transaction has failed and the records will be
+     * delivered again.
+     */
     private volatile boolean ignoresNack;
 
     Receipt(FailureStrategy strategy, List<Delivery<byte[], byte[]>> deliveries) {

@@ -75,7 +75,7 @@ public class TailraceConnector implements InboundConnector, OutboundConnector, H
     }
 
     @Inject
-    @SuppressWarnings("unchecked") // a handler returns the type of its channel
+    @SuppressWarnings("unchecked") // a handler returns the key or value type of the channel that names it
     void useHandlers(@Any Instance<DeserializationFailureHandler<?>> beans) {
         handlers = identifier -> beans.select(Identifier.Literal.of(identifier)).stream()
                 .findFirst()
@@ -86,7 +86,7 @@ public class TailraceConnector implements InboundConnector, OutboundConnector, H
      * Sets the beans that {@code key-deserialization-failure-handler} and {@code value-deserialization-failure-handler}
      * name, for an application without a container. Call it before creating channels.
      */
-    @SuppressWarnings("unchecked") // a handler returns the type of its channel
+    @SuppressWarnings("unchecked") // a handler returns the key or value type of the channel that names it
     public void setFailureHandlers(Map<String, DeserializationFailureHandler<?>> byIdentifier) {
         handlers =
                 identifier -> Optional.ofNullable((DeserializationFailureHandler<Object>) byIdentifier.get(identifier));
@@ -161,7 +161,8 @@ public class TailraceConnector implements InboundConnector, OutboundConnector, H
      */
     @Override
     public HealthReport getReadiness() {
-        // Results arrive on the subscriber's context, so the subscriber must not be the worker context that waits here.
+        // Subscribe on another thread. A result is delivered on the context that subscribed, and this one is blocked by
+        // join() below.
         CompletableFuture<?>[] checks = readiness.values().stream()
                 .map(ReadinessSource::client)
                 .distinct()
