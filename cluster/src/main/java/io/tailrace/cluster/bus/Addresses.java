@@ -20,10 +20,11 @@ public final class Addresses {
     private static final String SCHEMAS = "schemas.";
 
     private static final String BACKUP = "backup.";
+    private static final String REPLICAS = "replicas.";
 
     /** The prefixes of all clustered addresses. The node id follows the prefix. */
     private static final List<String> CLUSTERED =
-            List.of(CONTROLLER, GATEWAY, PRESENCE, SIGNALS, AUDIENCE, SCHEMAS, BACKUP);
+            List.of(CONTROLLER, GATEWAY, PRESENCE, SIGNALS, AUDIENCE, SCHEMAS, BACKUP, REPLICAS);
 
     private Addresses() {}
 
@@ -97,6 +98,11 @@ public final class Addresses {
      */
     public static String backup(int node) {
         return BACKUP + node;
+    }
+
+    /** Returns the clustered address that takes {@link CompareLogs}. Earlier releases lack it. */
+    public static String replicas(int node) {
+        return REPLICAS + node;
     }
 
     /** The address for controller requests, which the node serves while it is the controller. Clustered. */

@@ -25,6 +25,7 @@ public sealed interface LogRequest<R>
                 ReleaseRead,
                 ListOffsets,
                 FindEpochEnds,
+                CompareLogs,
                 DeleteRecords,
                 FollowerTurn,
                 DescribePartitions,

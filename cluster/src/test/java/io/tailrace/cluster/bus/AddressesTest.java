@@ -17,7 +17,8 @@ class AddressesTest {
                         Addresses.signals(12),
                         Addresses.audience(12),
                         Addresses.schemas(12),
-                        Addresses.backup(12)))
+                        Addresses.backup(12),
+                        Addresses.replicas(12)))
                 .containsExactlyInAnyOrderElementsOf(Addresses.clustered(12))
                 .allSatisfy(address -> assertThat(Addresses.nodeOf(address)).hasValue(12));
     }

@@ -151,6 +151,7 @@ final class FaultInjector {
 
     private Future<?> corrupt(Host host) {
         hasCorrupted = true;
+        cluster.oracle.onDamage(host);
         Path segment = pick(closedSegments(host));
         // The CRC does not cover a batch's offset and epoch, so the bit lies in the last record.
         host.disk().content().flipBit(segment, 8 * host.disk().size(segment) - 1 - random.nextInt(16));

@@ -69,6 +69,8 @@ final class Oracle {
     private final Map<TopicPartition, Partition> partitions = new HashMap<>();
     private final Set<SimProcess> cleanlyStopped = new HashSet<>();
 
+    private final Set<Integer> damagedHosts = new HashSet<>();
+
     Oracle(SimCluster cluster) {
         this.cluster = cluster;
     }
@@ -94,6 +96,10 @@ final class Oracle {
             replica.log = log;
             replica.refresh();
         }
+    }
+
+    void onDamage(Host host) {
+        damagedHosts.add(host.id());
     }
 
     void onCleanShutdown() {
@@ -196,6 +202,13 @@ final class Oracle {
         for (int id : eligible(image)) {
             Replica replica = partition.replicas.get(id);
             Host host = cluster.host(id).orElseThrow();
+            boolean isLeading =
+                    replica != null && replica.process.equals(partition.leadersByEpoch.get(image.leaderEpoch()));
+            if (damagedHosts.contains(id)
+                    && !isLeading
+                    && (image.leader() == id || image.leader() == PartitionImage.NO_LEADER)) {
+                continue; // recovery may have cut its log, and it compares that with the others before it leads
+            }
             // The controller learns of a crash only when the node registers again.
             if (replica != null && host.isServing() && replica.process.isAlive() && replica.refresh()) {
                 require(

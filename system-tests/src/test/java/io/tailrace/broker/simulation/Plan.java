@@ -59,7 +59,7 @@ record Plan(
     }
 
     static Plan of(Scenario scenario, SplittableRandom random) {
-        if (scenario.kind() == Scenario.Kind.OVERLOAD) {
+        if (scenario.kind() != Scenario.Kind.FAULTS) {
             return of(scenario, random, Syncs.ALWAYS, 2, List.of());
         }
         if (scenario.mistake() != Mistake.NONE) {

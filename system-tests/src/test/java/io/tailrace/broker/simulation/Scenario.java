@@ -13,7 +13,11 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
         /** The seed selects some of the faults. */
         FAULTS,
         /** Producers send far more than the slowest node can store. There is no other fault. */
-        OVERLOAD
+        OVERLOAD,
+        /** All nodes lose power, and the one that returns last has a damaged batch above its recovery point. */
+        DAMAGED_TAIL,
+        /** All nodes lose power, and the one that returns last has lost its logs. */
+        LOST_LOGS
     }
 
     /** Returns the scenario of a seed. Each tenth seed is an overload. */

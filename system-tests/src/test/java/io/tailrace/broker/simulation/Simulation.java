@@ -5,6 +5,8 @@ import io.tailrace.broker.chaos.Checker;
 import io.tailrace.broker.simulation.platform.Scheduler;
 import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.log.disk.SimDisk;
+import io.tailrace.log.journal.JournalFiles;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,6 +15,7 @@ import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 
 /**
  * One run of a cluster. It starts three nodes, runs the clients under faults or overload, and then checks that the
@@ -72,6 +75,7 @@ public final class Simulation {
         switch (scenario.kind()) {
             case FAULTS -> injectFaults(scenario.durationMs());
             case OVERLOAD -> overload(scenario.durationMs());
+            case DAMAGED_TAIL, LOST_LOGS -> damageTheLastToReturn(scenario);
         }
         checkProgress();
         if (scheduler.violations().isEmpty()) {
@@ -84,6 +88,31 @@ public final class Simulation {
         injector.start();
         scheduler.runFor(durationMs);
         await("a stop, or a node's joining or leaving, does not end", injector::stop, cluster::defects);
+    }
+
+    /** The controller elects the replica that returns last, because it has dropped the others for their crash. */
+    private void damageTheLastToReturn(Scenario scenario) {
+        scheduler.runFor(scenario.durationMs());
+        Host last = cluster.hosts().getLast();
+        cluster.hosts().forEach(Host::losePower);
+        cluster.oracle.onDamage(last);
+        SimDisk disk = last.disk().content();
+        new JournalFiles(disk, Host.LOG_DIRECTORY).list().forEach(disk::delete); // they would restore small batches
+        for (TopicPartition partition : Plan.partitions(Plan.EVENTS)) {
+            Path directory = Host.LOG_DIRECTORY.resolve(partition.toString());
+            if (scenario.kind() == Scenario.Kind.LOST_LOGS) {
+                disk.list(directory).forEach(file -> disk.delete(directory.resolve(file)));
+                disk.delete(directory);
+            } else {
+                ReplicaFiles.segments(last, partition).stream()
+                        .filter(segment -> disk.size(segment) > 0)
+                        .limit(1)
+                        .forEach(segment -> disk.flipBit(segment, 8 * disk.size(segment) - 1));
+            }
+        }
+        cluster.hosts().stream().filter(host -> !host.equals(last)).forEach(Host::start);
+        scheduler.runFor(4_000);
+        last.start();
     }
 
     /** Overload slows clients down. It never costs an in-sync replica, and never stops a client. */

@@ -12,6 +12,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -44,6 +45,15 @@ class SimulationTest {
 
         assertThat(report.violations()).as(() -> describe(report)).isEmpty();
         assertThat(report.counts()).containsKeys("commits", "offset commits", "transactions of protocol 2");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"DAMAGED_TAIL", "LOST_LOGS"})
+    void aDamagedReplicaThatReturnsLastHandsOverToACompleteOne(Scenario.Kind kind) {
+        Report report = SIMULATOR.run(new Scenario(kind, 1, 5_000, Mistake.NONE), directory);
+
+        assertThat(report.violations()).as(() -> describe(report)).isEmpty();
+        assertThat(report.log()).anyMatch(line -> line.contains("events-0") && line.contains("takes over"));
     }
 
     /** Each seed showed its fault when that was fixed. A change that reorders tasks gives it another trace. */

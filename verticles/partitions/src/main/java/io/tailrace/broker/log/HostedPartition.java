@@ -57,6 +57,7 @@ final class HostedPartition {
 
     private boolean mending;
     private boolean mirrored;
+    private boolean wasInSync;
 
     private final int nodeId;
 
@@ -165,6 +166,15 @@ final class HostedPartition {
     void topic(TopicImage image) {
         topic = image;
         mirrored = MirrorState.follows(image);
+    }
+
+    /** Returns true if this replica has led, or has been in a leader's ISR, since it was opened. */
+    boolean wasInSync() {
+        return wasInSync;
+    }
+
+    void markInSync() {
+        wasInSync = true;
     }
 
     /** Whether it follows another cluster; see {@link MirroredLogs}. */

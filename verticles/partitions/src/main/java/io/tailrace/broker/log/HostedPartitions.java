@@ -49,6 +49,7 @@ final class HostedPartitions {
     private final LeaderHost leaders;
     private final Followers followers;
     private final ParkedReads reads;
+    private final LogComparisons comparisons;
     private final ReplicaRoles roles;
     private final MachineRunner<RoleEvent, RoleEffect> runner;
     private final Map<PartitionKey, HostedPartition> byKey = new HashMap<>();
@@ -70,7 +71,8 @@ final class HostedPartitions {
             ShardLog shardLog,
             LeaderHost leaders,
             Followers followers,
-            ParkedReads reads) {
+            ParkedReads reads,
+            LogComparisons comparisons) {
         this.nodeId = rules.nodeId();
         this.replicaLagMaxMs = rules.replicaLagMaxMs();
         this.metadata = ports.metadata();
@@ -79,6 +81,7 @@ final class HostedPartitions {
         this.leaders = leaders;
         this.followers = followers;
         this.reads = reads;
+        this.comparisons = comparisons;
         int shards = ports.bus().shardCount();
         this.roles = new ReplicaRoles(
                 nodeId,
@@ -322,15 +325,24 @@ final class HostedPartitions {
                 if (hosted == null) {
                     throw new IllegalStateException("not open: " + it);
                 }
-                try {
-                    perform(it, hosted, nowMs);
-                } catch (StorageException offline) {
-                    LOG.error("{}: the log is offline", it.partition().topicPartition(), offline);
-                    runner.feed(new RoleEvent.RoleFailed(it.partition()), nowMs);
-                } finally {
-                    noteFollowed(hosted);
-                }
+                changeRole(hosted, () -> perform(it, hosted, nowMs), nowMs);
             }
+        }
+    }
+
+    /** Leads a partition whose election {@link LogComparisons} has delayed. */
+    void leadAfterComparison(HostedPartition hosted, ReplicaSet replicas, long nowMs) {
+        changeRole(hosted, () -> lead(hosted, replicas, nowMs), nowMs);
+    }
+
+    private void changeRole(HostedPartition hosted, Runnable change, long nowMs) {
+        try {
+            change.run();
+        } catch (StorageException offline) {
+            LOG.error("{}: the log is offline", hosted.key().topicPartition(), offline);
+            runner.feed(new RoleEvent.RoleFailed(id(hosted.key())), nowMs);
+        } finally {
+            noteFollowed(hosted);
         }
     }
 
@@ -348,9 +360,21 @@ final class HostedPartitions {
                 hosted.topic(it.topic());
                 hosted.log().updateConfig(configs.of(roles.image(), it.topic()));
             }
-            case RoleEffect.Lead it -> lead(hosted, it.replicas(), nowMs);
-            case RoleEffect.LeadOn it -> leaders.step(hosted, new LeaderEvent.ReplicasChanged<>(it.replicas()), nowMs);
+            case RoleEffect.Lead it -> {
+                unfollow(hosted, nowMs);
+                if (!comparisons.delays(hosted, it.replicas())) {
+                    lead(hosted, it.replicas(), nowMs);
+                }
+            }
+            case RoleEffect.LeadOn it -> {
+                if (!comparisons.update(hosted, it.replicas())) {
+                    leaders.step(hosted, new LeaderEvent.ReplicasChanged<>(it.replicas()), nowMs);
+                }
+            }
             case RoleEffect.Follow it -> {
+                if (hosted.image().isr().contains(nodeId)) {
+                    hosted.markInSync();
+                }
                 resign(hosted, Errors.NOT_LEADER_OR_FOLLOWER, nowMs);
                 followers.step(hosted, new FollowerEvent.Followed(it.leaderId(), it.leaderEpoch()), nowMs);
             }
@@ -398,7 +422,7 @@ final class HostedPartitions {
     }
 
     private void lead(HostedPartition hosted, ReplicaSet replicas, long nowMs) {
-        unfollow(hosted, nowMs);
+        hosted.markInSync();
         PartitionLog log = hosted.log();
         if (!hosted.isMirrored()) {
             log.startEpoch(replicas.leaderEpoch());
@@ -413,6 +437,7 @@ final class HostedPartitions {
     }
 
     private void resign(HostedPartition hosted, Errors why, long nowMs) {
+        comparisons.cancel(hosted);
         boolean wasLeading = hosted.leader().isLeading();
         leaders.step(hosted, new LeaderEvent.Resigned<>(why), nowMs);
         if (wasLeading) {

@@ -3,11 +3,14 @@ package io.tailrace.broker.log;
 
 import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
+import io.tailrace.broker.nodes.NodeChannel;
 import io.tailrace.broker.time.Metronome;
+import io.tailrace.cluster.bus.Addresses;
 import io.tailrace.cluster.bus.AlignMirrored;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.BeginVerification;
 import io.tailrace.cluster.bus.CancelAppends;
+import io.tailrace.cluster.bus.CompareLogs;
 import io.tailrace.cluster.bus.DeleteRecords;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.DescribeProducers;
@@ -60,6 +63,8 @@ public final class PartitionLogVerticle extends VerticleBase {
     private final Replies replies = new Replies();
     private final RecentWrites recent = new RecentWrites();
     private @Nullable MessageConsumer<Call<LogRequest<?>>> consumer;
+    private @Nullable MessageConsumer<?> otherNodes;
+    private LogComparisons comparisons;
     private DeadlineWheel deadlines;
     private Reads reads;
     private ParkedReads parked;
@@ -145,7 +150,16 @@ public final class PartitionLogVerticle extends VerticleBase {
         failures = new FailureReports(context, ports.controller(), rules.nodeId());
         FollowerPages pages = new FollowerPages(LinuxCalls::releasePages, rules.followersServe());
         followers = new Followers(replies, touched, parked, pages, new FollowerWindow(rules.nodeId()));
-        partitions = new HostedPartitions(shard, rules, ports, shardLog, leaders, followers, parked);
+        NodeChannel<CompareLogs, CompareLogs.Reply> replicas = NodeChannel.withBuffers(
+                vertx, ports.metadata(), Addresses::replicas, CompareLogs.class, CompareLogs.Reply.class);
+        comparisons = new LogComparisons(
+                vertx,
+                rules.nodeId(),
+                ports,
+                replicas,
+                (partition, set) -> partitions.leadAfterComparison(partition, set, System.currentTimeMillis()),
+                () -> endTurn(System.currentTimeMillis()));
+        partitions = new HostedPartitions(shard, rules, ports, shardLog, leaders, followers, parked, comparisons);
         backPressure = new BackPressure(windows, leaders, partitions, ports.meters());
         cleanables = new Cleanables(partitions);
         lookups = new Lookups(partitions, ports.directories());
@@ -179,6 +193,9 @@ public final class PartitionLogVerticle extends VerticleBase {
         partitions.onImage(nowMs);
         idleTurn();
         consumer = ports.bus().serveLog(shard, this::enqueue);
+        if (shard == 0) {
+            otherNodes = replicas.serve(rules.nodeId(), request -> ComparedLogs.askShards(ports.bus(), request));
+        }
         return consumer.completion();
     }
 
@@ -266,6 +283,7 @@ public final class PartitionLogVerticle extends VerticleBase {
             case ListOffsets list ->
                 coldReads.beforeSearch(call, list, () -> offsets.onListOffsets(call, list, System.currentTimeMillis()));
             case FindEpochEnds end -> replies.reply(call, lookups.epochEnd(end, nowMs));
+            case CompareLogs compare -> replies.reply(call, ComparedLogs.compare(compare, partitions));
             case DeleteRecords delete -> deletions.onDelete(call, delete, partitions, nowMs);
             case DescribeProducers describe -> replies.reply(call, lookups.describeProducers(describe, nowMs));
             case FollowerTurn turn -> followers.onTurn(call, turn, partitions, nowMs);
@@ -353,10 +371,12 @@ public final class PartitionLogVerticle extends VerticleBase {
         stopping = true;
         housekeeping.stop();
         moves.stop();
+        comparisons.close();
         vertx.cancelTimer(tickId);
         vertx.cancelTimer(alarmId);
         Future<?> silent = consumer == null ? Future.succeededFuture() : consumer.unregister();
-        return silent.compose(unregistered -> {
+        return Future.all(silent, otherNodes == null ? silent : otherNodes.unregister())
+                .compose(unregistered -> {
                     turn();
                     backPressure.flush(System.currentTimeMillis());
                     endTurn(System.currentTimeMillis());

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.log;
+
+import io.tailrace.broker.bus.Bus;
+import io.tailrace.broker.bus.ShardSplit;
+import io.tailrace.cluster.bus.CompareLogs;
+import io.tailrace.log.PartitionLog;
+import io.tailrace.log.disk.StorageException;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The followers' side of {@link LogComparisons}. */
+final class ComparedLogs {
+
+    private ComparedLogs() {}
+
+    /** Passes the request of another node to this node's shards. */
+    static Future<CompareLogs.Reply> askShards(Bus bus, CompareLogs request) {
+        CompareLogs.Result[] results = new CompareLogs.Result[request.parts().size()];
+        ShardSplit<CompareLogs.Part, Integer> split = new ShardSplit<>(bus);
+        for (int i = 0; i < results.length; i++) {
+            split.add(request.parts().get(i).partition(), request.parts().get(i), i);
+        }
+        return split.ask(
+                        CompareLogs::new,
+                        CompareLogs.Reply::results,
+                        (index, result) -> results[index] = result,
+                        (index, error) -> results[index] = CompareLogs.Result.refused(error))
+                .map(filled -> new CompareLogs.Reply(List.of(results)));
+    }
+
+    static CompareLogs.Reply compare(CompareLogs request, HostedPartitions partitions) {
+        List<CompareLogs.Result> results = new ArrayList<>();
+        for (CompareLogs.Part part : request.parts()) {
+            partitions.shardLog().makeRoom(results.size());
+            HostedPartition partition = partitions.hosted(part.partition());
+            if (partitions.brokerEpoch() < 0 || partitions.leaderEpoch(part.partition()) != part.leaderEpoch()) {
+                results.add(CompareLogs.Result.refused(Errors.UNKNOWN_LEADER_EPOCH));
+            } else if (partition == null || partition.isCorrupt()) {
+                results.add(CompareLogs.Result.NOT_LONGER);
+            } else {
+                results.add(compare(partition.log(), part));
+            }
+        }
+        return new CompareLogs.Reply(results);
+    }
+
+    /** One leader writes each epoch, so two logs with the same epoch at an offset are equal up to there. */
+    private static CompareLogs.Result compare(PartitionLog log, CompareLogs.Part leader) {
+        try {
+            long end = log.durableEndOffset();
+            boolean continues = leader.endOffset() <= log.logStartOffset()
+                    || (leader.lastEpoch() >= 0 && log.epochAt(leader.lastOffset()) == leader.lastEpoch());
+            return new CompareLogs.Result(
+                    Errors.NONE, continues && end > leader.endOffset(), log.epochAt(end - 1), end);
+        } catch (StorageException offline) {
+            return CompareLogs.Result.NOT_LONGER;
+        }
+    }
+}

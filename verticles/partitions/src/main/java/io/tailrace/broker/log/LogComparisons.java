@@ -1,0 +1,341 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.log;
+
+import io.tailrace.broker.nodes.NodeChannel;
+import io.tailrace.broker.time.SteadyClock;
+import io.tailrace.cluster.bus.CompareLogs;
+import io.tailrace.cluster.metadata.BrokerImage;
+import io.tailrace.cluster.metadata.ControllerReply;
+import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.ControllerRequest.AlterPartition;
+import io.tailrace.cluster.metadata.ControllerRequest.FailedReplica;
+import io.tailrace.cluster.metadata.ControllerRequest.IsrChange;
+import io.tailrace.cluster.metadata.ControllerRequest.IsrMember;
+import io.tailrace.cluster.metadata.ControllerRequest.ReportFailedReplicas;
+import io.tailrace.cluster.replication.ReplicaSet;
+import io.tailrace.log.PartitionLog;
+import io.tailrace.log.disk.StorageException;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.eventbus.ReplyException;
+import io.vertx.core.eventbus.ReplyFailure;
+import io.vertx.core.internal.ContextInternal;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a replica that has lost records from leading, if another replica still has them.
+ *
+ * <p>After all replicas have crashed, the controller elects the last one that returns, and knows nothing about its log.
+ * Recovery may have cut that log at a damaged batch, which looks like a torn write, or the disk may be new. The followers
+ * would then truncate acknowledged records.
+ *
+ * <p>So a node that is elected as the only in-sync replica, and has not been in sync since it started, first compares its
+ * log with those of the active replicas. If one continues its log, the node adds that replica to the ISR and then leaves
+ * the ISR itself. This is safe even if nothing was lost, because the successor has every record of this node. A log that
+ * differs is never preferred: its records may be of a higher epoch and yet uncommitted.
+ *
+ * <p>Confined to the shard's thread. One round of requests is in flight at a time.
+ */
+final class LogComparisons {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LogComparisons.class);
+
+    /** After this time a node leads without the response of an active replica. Earlier releases never respond. */
+    private static final long MAX_WAIT_MS = 20_000;
+
+    /** The event bus may not know a node that has just started. If it still does not after this time, the node is gone. */
+    private static final long MAX_UNSERVED_MS = 500;
+
+    private static final long REQUEST_TIMEOUT_MS = 5_000;
+    private static final long RETRY_MS = 50;
+
+    /** Bounds one round, because a follower may have to recover each log. */
+    private static final int MAX_PARTITIONS = 500;
+
+    private static final Comparator<Map.Entry<Integer, CompareLogs.Result>> BY_LENGTH = Map.Entry.comparingByValue(
+            Comparator.comparingInt(CompareLogs.Result::lastEpoch).thenComparingLong(CompareLogs.Result::endOffset));
+
+    /** A partition that this node is to lead. */
+    private static final class Election {
+        final HostedPartition partition;
+        final long startMs = SteadyClock.nowMs();
+        ReplicaSet replicas;
+
+        /** The responses of the current round, by node. */
+        final Map<Integer, CompareLogs.Result> results = new TreeMap<>();
+
+        /** The controller may still accept this change, so the node must not lead. */
+        @Nullable
+        IsrChange proposal;
+
+        Election(HostedPartition partition, ReplicaSet replicas) {
+            this.partition = partition;
+            this.replicas = replicas;
+        }
+    }
+
+    private final Vertx vertx;
+    private final int nodeId;
+    private final ShardPorts ports;
+    private final NodeChannel<CompareLogs, CompareLogs.Reply> channel;
+    private final BiConsumer<HostedPartition, ReplicaSet> lead;
+    private final Runnable afterRound;
+    private final Map<HostedPartition, Election> elections = new LinkedHashMap<>();
+    private boolean isRunning;
+    private boolean isClosed;
+
+    /**
+     * @param lead makes this node the leader
+     * @param afterRound ends the shard's turn
+     */
+    LogComparisons(
+            Vertx vertx,
+            int nodeId,
+            ShardPorts ports,
+            NodeChannel<CompareLogs, CompareLogs.Reply> channel,
+            BiConsumer<HostedPartition, ReplicaSet> lead,
+            Runnable afterRound) {
+        this.vertx = vertx;
+        this.nodeId = nodeId;
+        this.ports = ports;
+        this.channel = channel;
+        this.lead = lead;
+        this.afterRound = afterRound;
+    }
+
+    /** Returns true if the node must not lead yet. It then leads later, or hands the partition over. */
+    boolean delays(HostedPartition partition, ReplicaSet replicas) {
+        if (elections.containsKey(partition)) {
+            return update(partition, replicas);
+        }
+        if (partition.wasInSync()
+                || replicas.inSyncReplicas().size() > 1
+                || others(replicas).isEmpty()) {
+            return false;
+        }
+        elections.put(partition, new Election(partition, replicas));
+        schedule(1);
+        return true;
+    }
+
+    /** Returns true if the election of the partition is delayed. */
+    boolean update(HostedPartition partition, ReplicaSet replicas) {
+        Election election = elections.get(partition);
+        if (election == null) {
+            return false;
+        }
+        if (replicas.partitionEpoch() != election.replicas.partitionEpoch()) {
+            election.proposal = null;
+        }
+        election.replicas = replicas;
+        return true;
+    }
+
+    /** Forgets a partition that this node is no longer to lead. */
+    void cancel(HostedPartition partition) {
+        elections.remove(partition);
+    }
+
+    void close() {
+        isClosed = true;
+    }
+
+    /** Returns the other active replicas. */
+    private List<Integer> others(ReplicaSet replicas) {
+        return replicas.replicas().stream()
+                .filter(node -> node != nodeId && replicas.brokerEpochs().containsKey(node))
+                .toList();
+    }
+
+    private void schedule(long delayMs) {
+        if (!isRunning && !isClosed && !elections.isEmpty()) {
+            isRunning = true;
+            vertx.setTimer(delayMs, due -> runRound());
+        }
+    }
+
+    private void runRound() {
+        List<Election> round = elections.values().stream().limit(MAX_PARTITIONS).toList();
+        round.forEach(
+                election -> elections.put(election.partition, elections.remove(election.partition))); // take turns
+        compare(round)
+                .compose(compared -> propose(round))
+                .compose(proposed -> leaveIsr(round))
+                .onComplete(done -> {
+                    if (done.failed()) {
+                        LOG.warn(
+                                "cannot hand partitions over to replicas with longer logs yet, retrying", done.cause());
+                    }
+                    isRunning = false;
+                    schedule(elections.size() > MAX_PARTITIONS ? 1 : RETRY_MS);
+                });
+    }
+
+    private boolean isCurrent(Election election) {
+        return !isClosed && election.equals(elections.get(election.partition));
+    }
+
+    private Future<?> compare(List<Election> round) {
+        Map<Election, ReplicaSet> compared = new LinkedHashMap<>();
+        Map<Integer, Map<Election, CompareLogs.Part>> byNode = new TreeMap<>();
+        for (Election election : round) {
+            if (isCurrent(election)
+                    && election.proposal == null
+                    && election.replicas.inSyncReplicas().size() == 1) {
+                compared.put(election, election.replicas);
+                election.results.clear();
+                CompareLogs.Part part = describe(election);
+                if (part != null) {
+                    others(election.replicas)
+                            .forEach(node -> byNode.computeIfAbsent(node, first -> new LinkedHashMap<>())
+                                    .put(election, part));
+                }
+            }
+        }
+        List<Future<?>> responses = new ArrayList<>();
+        byNode.forEach((node, parts) -> responses.add(ask(node, parts)));
+        return Future.all(responses).onSuccess(all -> {
+            // A response is valid only for the image that it was requested with.
+            compared.entrySet()
+                    .removeIf(it -> !isCurrent(it.getKey()) || !it.getValue().equals(it.getKey().replicas));
+            if (!compared.isEmpty()) {
+                compared.keySet().forEach(this::decide);
+                afterRound.run();
+            }
+        });
+    }
+
+    /** Returns null if the log is offline. The attempt to lead then fails, and reports that. */
+    private static CompareLogs.@Nullable Part describe(Election election) {
+        PartitionLog log = election.partition.log();
+        try {
+            long last = Math.max(log.logStartOffset(), log.logEndOffset() - 1);
+            return new CompareLogs.Part(
+                    election.partition.key(),
+                    election.replicas.leaderEpoch(),
+                    log.logEndOffset(),
+                    last,
+                    log.epochAt(last));
+        } catch (StorageException offline) {
+            return null;
+        }
+    }
+
+    /** Never fails. */
+    private Future<?> ask(int node, Map<Election, CompareLogs.Part> parts) {
+        return channel.ask(node, new CompareLogs(List.copyOf(parts.values())), REQUEST_TIMEOUT_MS)
+                .transform(reply -> {
+                    int index = 0;
+                    for (Election election : parts.keySet()) {
+                        election.results.put(
+                                node,
+                                reply.succeeded()
+                                        ? reply.result().results().get(index++)
+                                        : withoutResponse(election, reply.cause()));
+                    }
+                    return Future.succeededFuture();
+                });
+    }
+
+    private static CompareLogs.Result withoutResponse(Election election, Throwable cause) {
+        boolean isUnserved = cause instanceof ReplyException it && it.failureType() == ReplyFailure.NO_HANDLERS;
+        return isUnserved && SteadyClock.nowMs() - election.startMs >= MAX_UNSERVED_MS
+                ? CompareLogs.Result.NOT_LONGER
+                : CompareLogs.Result.refused(Errors.REQUEST_TIMED_OUT);
+    }
+
+    private void decide(Election election) {
+        HostedPartition partition = election.partition;
+        ReplicaSet replicas = election.replicas;
+        if (election.results.values().stream().anyMatch(result -> result.error() != Errors.NONE)) {
+            if (SteadyClock.nowMs() - election.startMs < MAX_WAIT_MS) {
+                return;
+            }
+            LOG.warn(
+                    "{}: not all replicas have compared their logs: {}",
+                    partition.log().topicPartition(),
+                    election.results);
+        }
+        var longest = election.results.entrySet().stream()
+                .filter(result -> result.getValue().isLonger())
+                .max(BY_LENGTH)
+                .orElse(null);
+        if (longest == null) {
+            elections.remove(partition);
+            lead.accept(partition, replicas);
+            return;
+        }
+        LOG.warn(
+                "{}: the log ends at {} here, and at {} on node {}, which takes over as the leader",
+                partition.log().topicPartition(),
+                partition.log().logEndOffset(),
+                longest.getValue().endOffset(),
+                longest.getKey());
+        election.proposal = new IsrChange(
+                partition.key().topicId(),
+                partition.key().partition(),
+                replicas.leaderEpoch(),
+                replicas.partitionEpoch(),
+                List.of(member(nodeId, replicas), member(longest.getKey(), replicas)),
+                List.of());
+    }
+
+    private static IsrMember member(int node, ReplicaSet replicas) {
+        return new IsrMember(node, replicas.brokerEpochs().getOrDefault(node, -1L));
+    }
+
+    /** Sends each proposal until the image shows its result, or the successor is no longer eligible. */
+    private Future<?> propose(List<Election> round) {
+        List<Election> proposing = round.stream()
+                .filter(it -> isCurrent(it) && it.proposal != null)
+                .toList();
+        if (proposing.isEmpty()) {
+            return Future.succeededFuture();
+        }
+        List<IsrChange> changes = proposing.stream().map(it -> it.proposal).toList();
+        return submit(new AlterPartition(nodeId, brokerEpoch(), changes)).onSuccess(reply -> {
+            if (reply instanceof ControllerReply.PartitionsAltered altered) {
+                for (int i = 0; i < altered.partitions().size(); i++) {
+                    if (altered.partitions().get(i).outcome().error() == Errors.INELIGIBLE_REPLICA) {
+                        proposing.get(i).proposal = null;
+                    }
+                }
+            }
+        });
+    }
+
+    /** The controller then elects the successor. The image shows the result, and the next round repeats a lost request. */
+    private Future<?> leaveIsr(List<Election> round) {
+        List<FailedReplica> replaced = round.stream()
+                .filter(it -> isCurrent(it) && it.replicas.inSyncReplicas().size() > 1)
+                .map(it -> new FailedReplica(
+                        it.partition.key().topicId(), it.partition.key().partition(), true))
+                .toList();
+        return replaced.isEmpty()
+                ? Future.succeededFuture()
+                : submit(new ReportFailedReplicas(nodeId, brokerEpoch(), replaced));
+    }
+
+    /** Completes on the shard's thread. */
+    private Future<ControllerReply> submit(ControllerRequest request) {
+        Promise<ControllerReply> reply = ((ContextInternal) vertx.getOrCreateContext()).promise();
+        ports.controller().submit(request, REQUEST_TIMEOUT_MS).onComplete(reply);
+        return reply.future();
+    }
+
+    private long brokerEpoch() {
+        BrokerImage self = ports.metadata().image().brokers().get(nodeId);
+        return self != null && self.incarnationId().equals(ports.incarnationId()) ? self.epoch() : -1;
+    }
+}
