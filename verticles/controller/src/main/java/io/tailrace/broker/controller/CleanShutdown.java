@@ -14,8 +14,8 @@ import java.util.List;
  * missing from the disks (KIP-966).
  *
  * <p>The file is deleted only after the next registration. A node that stops before then has acknowledged nothing new,
- * so it is still clean. A file left by a crash is harmless, because the controller compares its epoch with the newer
- * registration.
+ * so it is still clean. If a crash leaves an outdated file, the controller ignores it, because its epoch is older than
+ * the node's registration.
  */
 public final class CleanShutdown {
 
@@ -41,7 +41,7 @@ public final class CleanShutdown {
         try {
             return Long.parseLong(noted.get(0));
         } catch (NumberFormatException damaged) {
-            return -1; // treated as an unclean stop, which is the safe side
+            return -1; // a damaged file counts as an unclean stop, which is the safe assumption
         }
     }
 
@@ -55,7 +55,7 @@ public final class CleanShutdown {
         return noted.subList(1, noted.size());
     }
 
-    /** Call this once a registration has reported the result of {@link #read} to the controller. */
+    /** Deletes the file. Call this once the node has reported the result of {@link #read} to the controller. */
     public static void forget(Path dir) throws IOException {
         Path file = dir.resolve(FILE);
         if (Files.deleteIfExists(file)) {
@@ -63,7 +63,11 @@ public final class CleanShutdown {
         }
     }
 
-    /** @param directoryIds the ids of the log directories, which must all be online */
+    /**
+     * Writes the file, as the last step of a clean stop.
+     *
+     * @param directoryIds the ids of the log directories, which must all be online
+     */
     public static void leave(Path dir, long brokerEpoch, List<String> directoryIds) throws IOException {
         String text = brokerEpoch + "\n" + String.join("\n", directoryIds) + "\n";
         SyncedFile.write(dir.resolve(FILE), text.getBytes(StandardCharsets.UTF_8));

@@ -162,7 +162,7 @@ public final class ControlPlane {
         });
     }
 
-    /** Registers new addresses for clients. Only after {@link #register}. */
+    /** Registers this node again with new client addresses. Call this only after {@link #register}. */
     public Future<Long> readdress(List<Endpoint> changed, Optional<String> rack, long timeoutMs) {
         endpoints = List.copyOf(changed);
         return registerAgain(rack, timeoutMs);
@@ -197,8 +197,8 @@ public final class ControlPlane {
     }
 
     /**
-     * Hands this node's partitions and the leadership of the metadata log to other nodes, where they can take over. Never fails;
-     * after {@code timeoutMs}, or some seconds without a controller, the node stops as it is.
+     * Moves this node's partition leaderships and the leadership of the metadata log to other nodes, if these can take
+     * over. Never fails: it gives up after {@code timeoutMs}, or after some seconds without a controller.
      */
     public Future<Void> leave(long timeoutMs) {
         Heartbeat beating = heartbeat;
@@ -220,10 +220,10 @@ public final class ControlPlane {
     }
 
     /**
-     * Returns true if the controller has accepted a heartbeat within the timeout for suspected nodes. Only then can no
-     * other node lead this node's partitions, except by changes that are on their way here. Always true for a single
-     * node. A controller that is cut off still gets its own heartbeats, so it needs contact with other voters as well.
-     * Safe from any thread.
+     * Returns true if this node can trust its view of which partitions it leads, because the controller has accepted a
+     * heartbeat too recently to have fenced it. If this node is the controller, it must also be in contact with a
+     * majority of voters, because it accepts its own heartbeats even when it is cut off. Always true for a single node.
+     * Thread-safe.
      */
     public boolean inTouch() {
         ClusterImage image = images.image();
@@ -254,7 +254,7 @@ public final class ControlPlane {
         return log.describe();
     }
 
-    /** Reports that the membership has lost a node. */
+    /** Tells the controller that a node has dropped out of the cluster membership, and may be down. */
     public void suspect(int nodeId) {
         verticle.suspect(nodeId);
     }

@@ -8,7 +8,7 @@ import io.tailrace.cluster.metadata.QuorumView;
 /** The event bus messages to and from the controller. */
 sealed interface ControllerCall {
 
-    /** The name of their codec. */
+    /** The name of the event bus codec for these messages. */
     String CODEC = "tailrace.controller";
 
     record Ask(ControllerRequest request) implements ControllerCall {}

@@ -74,7 +74,10 @@ public final class ControllerVerticle extends VerticleBase {
 
     private static final long TICKS_IN_SESSION = 3;
 
-    /** The check interval after a node is suspected. The checks continue for longer than such a node's timeout. */
+    /**
+     * The interval of session checks while a node is suspected to be down. These frequent checks continue for longer
+     * than that node's shortened session timeout.
+     */
     private static final long ALERT_TICK_MS = 100;
 
     private static final long ALERT_TICKS = 30;
@@ -162,7 +165,7 @@ public final class ControllerVerticle extends VerticleBase {
         return Objects.requireNonNull(home, "not started");
     }
 
-    /** Reports that the membership has lost a node. Thread-safe. */
+    /** Tells the controller that a node has dropped out of the cluster membership, and may be down. Thread-safe. */
     public void suspect(int nodeId) {
         Context mine = home;
         if (mine != null) {
@@ -253,8 +256,8 @@ public final class ControllerVerticle extends VerticleBase {
     }
 
     /**
-     * Returns a random seed only for requests that can create topics, because secure randomness is too expensive for
-     * heartbeats.
+     * Returns the random seed for new topic ids. Requests that cannot create topics get none, because secure randomness
+     * is too expensive for every heartbeat.
      */
     private TopicIds.Seed seed(ControllerRequest request) {
         return request instanceof CreateTopics || request instanceof ChangeMirror
@@ -268,7 +271,10 @@ public final class ControllerVerticle extends VerticleBase {
         return new Answer(new Refused(Outcome.refused(error, String.valueOf(failure.getMessage()))), 0);
     }
 
-    /** Runs a step. Steps do not nest: an event that an effect raises is queued until the current effects are done. */
+    /**
+     * Passes an event to the controller's state machine, and executes the effects. Events that the effects raise are
+     * queued, so that steps never nest.
+     */
     private void take(ControllerEvent event) {
         events.add(event);
         if (stepping) {
@@ -295,7 +301,8 @@ public final class ControllerVerticle extends VerticleBase {
     }
 
     private void append(Append it) {
-        // The log delivers a committed entry to every node, so only a failure matters here.
+        // Only a failure needs handling here. After a success, the log delivers the entry to this node's listener, as
+        // to all others.
         log.append(it.entry()).whenComplete((index, failure) -> {
             if (failure != null) {
                 context().runOnContext(any -> take(new AppendFailed(String.valueOf(failure.getMessage()))));
@@ -319,7 +326,7 @@ public final class ControllerVerticle extends VerticleBase {
                 voteKeeper.tick(vertx, images.image());
                 departed.due(images.image(), SteadyClock.nowMs()).forEach(this::unregister);
             });
-            beAlert(); // the previous controller may be hung
+            beAlert(); // Check sessions often at first, because the previous controller's node may hang
         } else if (!controls && watchId != null) {
             vertx.cancelTimer(watchId);
             watchId = null;

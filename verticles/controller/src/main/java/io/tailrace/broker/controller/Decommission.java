@@ -10,16 +10,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes a node from the metadata log's members before it is unregistered. A voter that never returns would count against the
- * majority for ever. With this order, a successful unregistration leaves nothing to do, and a failed one can be repeated.
+ * Removes a node from the metadata log's members before it is unregistered, because a voter that never returns would
+ * count against the majority forever. If either step fails, the node is still registered, so the request can be
+ * repeated.
  *
- * <p>On the context of the controller.
+ * <p>Runs on the controller's context.
  */
 final class Decommission {
 
     private static final Logger LOG = LoggerFactory.getLogger(Decommission.class);
 
-    /** Shorter than an admin client's request timeout. */
+    /** The time limit for removing a node. It is shorter than an admin client's request timeout. */
     private static final long TIMEOUT_MS = 20_000;
 
     private final int nodeId;

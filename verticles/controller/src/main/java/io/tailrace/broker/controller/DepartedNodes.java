@@ -9,11 +9,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the nodes that the controller unregisters by itself, because platforms remove nodes without notice. Stateless nodes and
- * emptied ones are due after a minute away. A lost node may only be cut off, and would stop when it finds itself unregistered, so it
- * is due after a further {@code node.replacement.ms}. Storage nodes with replicas are never due.
+ * Finds the fenced nodes that the controller unregisters by itself, because container platforms remove nodes without
+ * notice. Stateless nodes and those being removed are unregistered after a minute. A node that was declared lost waits
+ * a further {@code node.replacement.ms}, because it may only be cut off, and would stop on finding itself unregistered.
+ * A storage node that still has replicas is never unregistered.
  *
- * <p>On the context of the controller.
+ * <p>Runs on the controller's context.
  */
 final class DepartedNodes {
 
@@ -28,7 +29,10 @@ final class DepartedNodes {
         this.lostMs = Math.max(AWAY_MS, replacementMs);
     }
 
-    /** Returns the nodes to unregister now. Each is checked again after the same time if it is still there. */
+    /**
+     * Returns the nodes that have been away long enough to be unregistered. Their waiting time then restarts, so a node
+     * that stays registered is returned again later.
+     */
     List<Integer> due(ClusterImage image, long nowMs) {
         List<Integer> away = image.brokers().values().stream()
                 .filter(it -> it.fenced() && !ScalingNodes.isStaying(it.id(), image))

@@ -18,8 +18,9 @@ import java.util.Set;
  * The ids and paths of the data directories at the node's last start. Each directory stores the list in
  * {@code node.directories}.
  *
- * <p>An empty directory is normal for a new node or an added directory. If another directory is missing, most likely a
- * disk is not mounted. Starting there would serve its partitions empty, and hide their records when the disk is back.
+ * <p>An empty directory is normal for a new node or an added disk. But if a listed directory is missing at the same
+ * time, most likely a disk is not mounted. The node must not start then: it would serve that disk's partitions as
+ * empty, and hide their records when the disk is back.
  *
  * @param byId the path of each directory, or an empty string if it is unknown
  */
@@ -27,7 +28,10 @@ record DirectoryList(Map<String, String> byId) {
 
     static final String FILE = "node.directories";
 
-    /** An operator creates this file to let a directory start empty. */
+    /**
+     * The name of the file that an operator creates to confirm that a directory's data is lost, and that the node may
+     * start with it empty.
+     */
     static final String BEGIN_EMPTY = "begin-empty";
 
     /** Merges the lists of all existing directories. */

@@ -65,7 +65,7 @@ final class Heartbeat {
     private boolean wantShutdown;
     private boolean fenced = true;
 
-    /** True if the state has changed since the heartbeat in flight was sent. */
+    /** True if another heartbeat must follow at once, because the node's state has changed while one was in flight. */
     private boolean again;
 
     private boolean stopped;
@@ -119,12 +119,18 @@ final class Heartbeat {
         });
     }
 
-    /** A leaving node waits until the heartbeats of all others show that they know of it. */
+    /**
+     * Returns true if another node is shutting down. That node waits until the heartbeats of all others show that they
+     * have seen its shutdown, so this node sends one at once.
+     */
     private boolean isWaitedFor(ClusterImage image) {
         return image.brokers().values().stream().anyMatch(it -> it.leaving() && !it.fenced() && it.id() != nodeId);
     }
 
-    /** A new controller does not know yet which nodes are alive. */
+    /**
+     * Returns true if the controller has changed since the last call. A new controller needs a heartbeat at once,
+     * because it does not know which nodes are alive.
+     */
     private boolean isNewController(ClusterImage image) {
         return image.controllerId() >= 0 && image.controllerId() != controller.getAndSet(image.controllerId());
     }

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * Reports this node's partition sizes and free space to the controller, one part with each heartbeat. A value is sent
  * again only after it has changed by a few percent.
  *
- * <p>On the context of the heartbeat.
+ * <p>Runs on the heartbeat's context.
  */
 final class LoadReport {
 
@@ -41,13 +41,19 @@ final class LoadReport {
     /** The maximum number of partitions in one heartbeat, which is about 90 kB. */
     private static final int MAX_PARTITIONS = 2_000;
 
-    /** Traffic is averaged over this time, so that a short burst moves no leader. */
+    /** The time over which a partition's traffic is averaged, so that a short burst does not cause a leader change. */
     private static final double AVERAGED_SECONDS = 300;
 
-    /** Values are rounded up to a multiple of this, or of a sixteenth of their magnitude if that is larger. */
+    /**
+     * Reported sizes and rates are rounded up to a multiple of this many bytes, or of a sixteenth of their magnitude if
+     * that is larger.
+     */
     private static final long MIN_STEP = 4_096;
 
-    /** The bytes that clients had written to a partition at a time, and their average rate. */
+    /**
+     * A sample of a partition's traffic: the total bytes that clients had written at {@code atNanos}, and their average
+     * rate.
+     */
     private record Written(long bytes, long atNanos, double perSecond) {}
 
     private final Bus bus;
@@ -104,7 +110,7 @@ final class LoadReport {
         return !unsent.isEmpty();
     }
 
-    /** The controller may lack the last report or has changed, so the next report is a full one. */
+    /** Makes the next report a full one. Call this if the controller has changed, or may have missed a report. */
     void lost() {
         fromStart = true;
         sent.clear();
@@ -149,7 +155,8 @@ final class LoadReport {
                 if (partition != null && partition.leader() == nodeId) {
                     Written now = written(key, log, nowNanos);
                     traffic.put(key, now);
-                    // The size is exact during a move, because progress is the difference between two sizes.
+                    // Do not round the size during a reassignment, because its progress is computed from the replicas'
+                    // sizes.
                     boolean moves = !partition.addingReplicas().isEmpty();
                     leading.put(
                             key,
@@ -197,7 +204,10 @@ final class LoadReport {
         return new Written(bytes, nowNanos, before.perSecond() + weight * (now - before.perSecond()));
     }
 
-    /** Directories of one file system share its space. */
+    /**
+     * Returns the free space of all log directories. Directories that report the same sizes are assumed to share a file
+     * system, and count once.
+     */
     private long freeBytes(List<DescribePartitions.Reply> shards) {
         return shards.isEmpty()
                 ? 0

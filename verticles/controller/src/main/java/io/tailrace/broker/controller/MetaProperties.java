@@ -24,8 +24,8 @@ import org.apache.kafka.common.Uuid;
  * directory.id=...      of this directory alone
  * </pre>
  *
- * A node reads the file in all its directories before it touches anything in them. A directory of another cluster or node, or one that Kafka
- * itself has used, is refused: to start on it would mix two logs.
+ * <p>A node reads the file in all its directories before it changes any of them. It rejects a directory of another
+ * cluster or node, or one that Kafka itself has used, because starting on it would mix two logs.
  */
 public record MetaProperties(String clusterId, int nodeId, String directoryId) {
 

@@ -53,7 +53,10 @@ public final class MetadataPublisher implements MetadataView {
         return deletedAtStart.contains(topicId);
     }
 
-    /** Marks the end of the start. From now on the shards see every image. */
+    /**
+     * Marks the end of the node's start. From now on the shards see every image, so this class stops recording deleted
+     * topics for them.
+     */
     void started() {
         isStarting = false;
     }

@@ -14,10 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the members of the metadata log. It retries while the leader is not ready or another change is under way. It ends at
- * its timeout, whatever the log does.
+ * Changes the members of the metadata log. It retries while the leader is not ready or another change is in progress.
+ * It fails at its timeout, even if the log has not responded.
  *
- * <p>On the context of the controller.
+ * <p>Runs on the controller's context.
  */
 record QuorumChange(int nodeId, MetadataLog log) {
 

@@ -12,12 +12,15 @@ import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Waits for the controller's permission to stop, and logs what the node waits for. */
+/** Waits for the controller's permission to stop, and logs why the node is still waiting. */
 final class ShutdownWait {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShutdownWait.class);
 
-    /** Longer than an election. Without a controller nothing can be handed over, and after a stop of all nodes none returns. */
+    /**
+     * A stopping node gives up after this long without a controller, which is longer than an election takes. It cannot
+     * hand over its partitions then, and if all nodes are stopping, no controller will return.
+     */
     static final int MAX_SECONDS_WITHOUT_CONTROLLER = 10;
 
     private static final int FIRST_LOG_SECONDS = 3;
@@ -42,7 +45,7 @@ final class ShutdownWait {
         this.needing = needing;
     }
 
-    /** Completes when the node may stop, or has waited in vain. Never fails. */
+    /** Completes when the controller permits the node to stop, or when the wait is given up. Never fails. */
     Future<Void> await(Vertx vertx, Future<Void> permission) {
         Promise<Void> ended = Promise.promise();
         permission.onComplete(any -> ended.tryComplete(), ended::tryFail);

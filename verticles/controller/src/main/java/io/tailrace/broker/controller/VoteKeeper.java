@@ -20,9 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves votes in the metadata log to nodes that stay, one at a time ({@link VoteMove}). A move that fails is tried again with the next tick.
+ * Moves votes in the metadata log from departing nodes to nodes that stay, one at a time ({@link VoteMove}). A move
+ * that fails is retried at the next tick.
  *
- * <p>On the context of the controller.
+ * <p>Runs on the controller's context.
  */
 final class VoteKeeper {
 
@@ -35,8 +36,8 @@ final class VoteKeeper {
     private final int votersMost;
 
     /**
-     * The members at the time this node became leader, and the nodes that were offered a vote since. Empty while
-     * another node leads.
+     * The members of the metadata log that do not count as newcomers: those present when this node became leader, and
+     * those offered a vote since. Empty while another node leads.
      */
     private final Set<Integer> settled = new HashSet<>();
 
@@ -74,7 +75,8 @@ final class VoteKeeper {
 
     private Set<Integer> stopping() {
         long beforeNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(StoppingNodes.COPY_AFTER_MS);
-        // A node that has been silent this long has stopped, or has restarted under another controller.
+        // Forget nodes that no longer repeat their stop request. They have stopped, or have restarted under another
+        // controller.
         stopping.values().removeIf(it -> it.lastNanos() - beforeNanos < 0);
         return stopping.entrySet().stream()
                 .filter(it -> it.getValue().sinceNanos() - beforeNanos <= 0)
@@ -82,7 +84,7 @@ final class VoteKeeper {
                 .collect(Collectors.toSet());
     }
 
-    /** Begins the next move, if one is due. */
+    /** Starts moving a vote from one node to another, if that is needed and no move is running. */
     void tick(Vertx vertx, ClusterImage image) {
         if (moving) {
             return;

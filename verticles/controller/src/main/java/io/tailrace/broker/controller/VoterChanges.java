@@ -15,10 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds and removes voters of the metadata log (KIP-853). Only an observer can become a voter. It joined when it
- * started, so its address and directory are known.
+ * Adds and removes voters of the metadata log (KIP-853). Only an observer can become a voter, so the address and
+ * directory of a new voter are already known.
  *
- * <p>On the context of the controller.
+ * <p>Runs on the controller's context.
  */
 final class VoterChanges {
 
@@ -60,7 +60,10 @@ final class VoterChanges {
                 .map(Outcome.ok());
     }
 
-    /** Returns the outcome if the request is invalid or already applied. */
+    /**
+     * Returns the outcome of a request that needs no change, because it is invalid or already applied. Returns empty
+     * for any other.
+     */
     private static Optional<Outcome> settled(QuorumView quorum, AskVote asked, boolean again) {
         Optional<Member> voter = find(quorum.voters(), asked.nodeId());
         boolean same =

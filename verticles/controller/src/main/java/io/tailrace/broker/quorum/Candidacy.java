@@ -18,11 +18,11 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts an election before Ratis' own timeout. All voters notice the need at the same time and would split the vote. So they
- * compare the lengths of their logs and stand one after the other, the longest log first, which all voters accept. To Ratis it
- * looks as if a leader had asked this node to take over.
+ * Starts an election before Ratis' own timeout. All voters notice a missing leader at the same time, and would split
+ * the vote. So they compare their logs and become candidates one after the other, the longest log first. To Ratis this
+ * looks like a leadership transfer to this node.
  *
- * <p>Safety does not depend on it: a voter that lacks committed entries is not elected.
+ * <p>Safety does not depend on this class: a voter that lacks committed entries is not elected.
  */
 record Candidacy(RaftServer server, Voters voters) {
 
@@ -41,8 +41,9 @@ record Candidacy(RaftServer server, Voters voters) {
     /**
      * The result of a pre-vote.
      *
-     * @param votes how many would vote for this node now
-     * @param ahead how many voters stand before it: those with a longer log, or an equal log and an earlier name
+     * @param votes the number of other voters that would vote for this node now
+     * @param ahead the number of voters that become candidates before this node: those with a longer log, or with an
+     *     equal log and an earlier name
      */
     record Prospect(int votes, int ahead) {
 

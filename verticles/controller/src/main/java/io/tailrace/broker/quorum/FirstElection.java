@@ -15,18 +15,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * After a restart of all voters, elects a leader as soon as more than half are up. Ratis alone would first wait for an
+ * After a restart of all voters, elects a leader as soon as a majority is up. Ratis alone would first wait for an
  * election timeout, and the first voter to start would wait for a second, longer one.
  *
- * <p>Each voter asks the others when it has opened its log, so the one that completes the majority gets enough answers.
- * A voter that another asks for the first time checks too, as its log may be longer. No voter stands while there is a
- * leader, because its followers answer that they would not vote.
+ * <p>Each voter sends a pre-vote to the others when it has opened its log, so the one that completes the majority gets
+ * enough responses. A voter that receives a first pre-vote from another runs the same check, because its own log may be
+ * longer. No election starts while there is a leader, because its followers reject pre-votes.
  */
 final class FirstElection {
 
     private static final Logger LOG = LoggerFactory.getLogger(FirstElection.class);
 
-    /** Voters that have just started may be slow. An absent one refuses the connection at once. */
+    /**
+     * The timeout of a pre-vote. It allows for voters that have just started; one that is down refuses the connection
+     * at once.
+     */
     private static final long TIMEOUT_MS = 1_000;
 
     private final RaftServer server;
@@ -35,7 +38,7 @@ final class FirstElection {
     /** The voters that have sent a pre-vote since there was last a leader. */
     private final Set<String> asked = ConcurrentHashMap.newKeySet();
 
-    /** The number of requested checks that have not finished. */
+    /** The number of pending requests to check whether an election is needed. */
     private final AtomicInteger unseen = new AtomicInteger();
 
     FirstElection(RaftServer server, Candidacy candidacy) {
@@ -43,12 +46,15 @@ final class FirstElection {
         this.candidacy = candidacy;
     }
 
-    /** Starts a check, because this node's log is open and reachable. Does not block. */
+    /** Checks in the background whether an election is needed. Call this when this node's log is open and reachable. */
     void opened() {
         lookSoon();
     }
 
-    /** Starts a check after another voter's first pre-vote. Does not block. */
+    /**
+     * Checks in the background whether an election is needed, if this is that voter's first pre-vote since the log had
+     * a leader.
+     */
     void askedBy(String voter, RaftGroupId group) throws IOException {
         if (server.getDivision(group).getInfo().getLeaderId() != null) {
             asked.clear();
@@ -58,7 +64,7 @@ final class FirstElection {
     }
 
     private void lookSoon() {
-        if (unseen.getAndIncrement() == 0) { // else the running check repeats itself
+        if (unseen.getAndIncrement() == 0) { // otherwise a check is running, and will run again
             Thread.startVirtualThread(() -> {
                 int seen;
                 do {
@@ -94,7 +100,7 @@ final class FirstElection {
                 voters.stream().filter(it -> !it.equals(server.getId())).toList(),
                 TIMEOUT_MS);
         if (1 + prospect.votes() <= voters.size() / 2) {
-            return; // a missing voter will ask when it starts
+            return; // No majority yet. When another voter starts, its pre-vote triggers this check again
         }
         Candidacy.awaitTurn(prospect);
         if (isLeaderless(division, term)) {

@@ -17,15 +17,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's term and vote, in a file of our own beside Ratis' {@code raft-meta}. It is written before a vote leaves the node.
+ * Keeps a durable copy of this node's term and vote beside Ratis' {@code raft-meta}. The copy is written before a vote
+ * leaves the node.
  *
- * <p>Ratis (3.3.0) does not do so reliably. On a full disk it puts an empty file in the place of its own, and does not start again. And it renames without
- * syncing the folder: a power cut brings back the file before, and the node could vote a second time.
+ * <p>Ratis (3.3.0) does not store them reliably. On a full disk it replaces its file with an empty one, and then cannot
+ * start. It also renames the file without syncing the directory, so after a power cut the old file may return, and the
+ * node could vote twice.
  *
- * <p>Only votes must be kept, not terms without a vote. The leader of such a term has a majority without this node, and a
- * candidate with a shorter log never gets this node's vote.
+ * <p>Only votes must be durable, not terms without a vote. The leader of such a term has a majority without this node,
+ * and a candidate with a shorter log never gets this node's vote.
  *
- * <p>Safe from any thread; blocks.
+ * <p>Thread-safe; methods block.
  */
 final class KeptVote {
 
@@ -51,7 +53,7 @@ final class KeptVote {
                         ? Optional.empty()
                         : Optional.of(new Vote(Long.parseLong(term), votedFor));
             } catch (IOException | IllegalArgumentException e) {
-                return Optional.empty(); // torn
+                return Optional.empty(); // the file was only partly written
             }
         }
 
@@ -122,7 +124,10 @@ final class KeptVote {
         }
     }
 
-    /** Saves the current term if possible. Safety does not need it, but the node then restarts in a recent term. */
+    /**
+     * Saves the current term, and only logs a failure. Raft's safety does not need this, but it lets the node restart
+     * in a recent term.
+     */
     synchronized void isIn(long term) {
         if (term != keptTerm) {
             try {

@@ -18,8 +18,7 @@ import org.slf4j.LoggerFactory;
  * timeout.
  *
  * <p>When a process ends, its machine closes its connections and refuses new ones. A hung leader or a lost machine does
- * neither, and is still detected by the timeout. If something else refused the connection, the only cost is a needless
- * election.
+ * neither, and is still detected by the timeout. A false alarm costs only a needless election.
  */
 final class LostLeader {
 
@@ -34,7 +33,10 @@ final class LostLeader {
     /** Returns true if the process of the voter with that Raft id has ended. Blocking. */
     private final Predicate<String> isGone;
 
-    /** The number of requested checks that have not finished. One process closes several connections. */
+    /**
+     * The number of pending requests to check the leader. Several arrive at once, because a process that ends closes
+     * several connections.
+     */
     private final AtomicInteger unseen = new AtomicInteger();
 
     LostLeader(RaftServer server, Candidacy candidacy, Predicate<String> isGone) {
@@ -43,10 +45,13 @@ final class LostLeader {
         this.isGone = isGone;
     }
 
-    /** Checks the leader after any node's connection has closed. Blocking; thread-safe. */
+    /**
+     * Checks whether the leader's process has ended, and if so starts an election. Call this when any node's connection
+     * has closed. Blocking; thread-safe.
+     */
     void look() {
         if (unseen.getAndIncrement() > 0) {
-            return; // the running check repeats itself
+            return; // a check is running, and will run again
         }
         int seen;
         do {

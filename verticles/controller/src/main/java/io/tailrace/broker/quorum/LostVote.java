@@ -23,7 +23,10 @@ import org.apache.ratis.util.SizeInBytes;
  */
 final class LostVote {
 
-    /** A safe margin: with pre-votes, nearly every term has a leader and leaves an entry in the log. */
+    /**
+     * How far the new term lies above the last one in the log or a snapshot. This is a safe margin, because with
+     * pre-votes nearly every term has a leader and leaves an entry in the log.
+     */
     static final long TERMS_SKIPPED = 1_000;
 
     private LostVote() {}
@@ -51,7 +54,7 @@ final class LostVote {
                     null,
                     entry -> newest.accumulateAndGet(entry.getTerm(), Math::max));
             if (entries > 0) {
-                break; // terms only grow
+                break; // older segments cannot have a higher term
             }
         }
         return newest.get();

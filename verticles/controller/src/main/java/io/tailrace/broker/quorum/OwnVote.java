@@ -21,17 +21,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether this node may stand for election. Only its own log determines that: a vote counts from when the entry
- * that gives or takes it is in the node's log, committed or not (Raft dissertation, 4.1). Only a leader's messages
- * change the log, so it is checked after each of them.
+ * Allows or prevents this node's candidacy in elections. As in the Raft dissertation (4.1), the node is a voter if the
+ * latest configuration in its own log says so, committed or not. Only a leader's messages change the log, so the
+ * configuration is checked after each of them.
  *
  * <p>This class works around two behaviours of Ratis 3.3.0:
  *
  * <ul>
- *   <li>An observer that was let in while it ran is a follower to Ratis. When it misses the leader it stands for
- *       election, finds that it has no vote, and shuts its server down. So it is kept from elections.
- *   <li>To a leader that let it in, such an observer is "initializing" for ever: it gives no vote, also after it was
- *       given one, until it hears of another leader. So it takes part from when it finds itself in its log.
+ *   <li>Ratis treats an observer that was added at runtime as a follower. If it loses the leader, it starts an
+ *       election, finds that it has no vote, and shuts its server down. So its elections are paused.
+ *   <li>The leader that added such an observer marks it as "initializing" forever. The observer then casts no vote,
+ *       even after its promotion, until it sees another leader. So that flag is cleared once its own log lists it as a
+ *       member.
  * </ul>
  *
  * <p>Safe from any thread.
@@ -47,7 +48,7 @@ final class OwnVote {
     /** The configuration that was applied last. This field and the next are guarded by this. */
     private @Nullable RaftConfiguration seen;
 
-    /** Starts as true, like Ratis' own state. */
+    /** Whether this node may start elections. Initially true, as in Ratis. */
     private boolean stands = true;
 
     OwnVote(RaftServer server) {
@@ -67,7 +68,10 @@ final class OwnVote {
                 : request;
     }
 
-    /** Applies the current configuration. Call this after each message that may have changed the log. */
+    /**
+     * Pauses or resumes this node's elections to match the configuration in its log. Call this after each message that
+     * may have changed the log.
+     */
     synchronized void look(ByteString groupId) throws IOException {
         RaftGroupId group = RaftGroupId.valueOf(groupId);
         RaftServer.Division division = server.getDivision(group);
@@ -76,7 +80,8 @@ final class OwnVote {
             return;
         }
         boolean votes = votes(conf);
-        // A node that is neither voter nor observer was removed, and learns that from an election.
+        // A node that is neither voter nor observer was removed, and keeps its setting. A removed voter may thus start
+        // an election, whose replies tell it of its removal.
         boolean standing = votes || !observes(conf) && stands;
         if (standing != stands) {
             announce(group, standing);
@@ -92,7 +97,7 @@ final class OwnVote {
                 : LeaderElectionManagementRequest.newPause(client, server.getId(), group, call);
         try {
             RaftClientReply reply =
-                    server.leaderElectionManagementAsync(request).join(); // sets a flag, waits for nothing
+                    server.leaderElectionManagementAsync(request).join(); // does not block: Ratis only sets a flag
             if (!reply.isSuccess()) {
                 throw new IOException(
                         "the metadata log refused to pause or resume the candidacy of this node", reply.getException());

@@ -19,8 +19,8 @@ public record QuorumConfig(
         Path dir, String clusterId, Voter self, List<Voter> voters, long snapshotBytes, int silenceMs) {
 
     /**
-     * Only hung leaders and lost machines are noticed by their silence; an ended process is noticed at once ({@link LostLeader}).
-     * As Kafka's {@code controller.quorum.fetch.timeout.ms}.
+     * The default election timeout, as Kafka's {@code controller.quorum.fetch.timeout.ms}. It matters only if the
+     * leader hangs or its machine is lost; {@link LostLeader} notices an ended process at once.
      */
     static final int SILENCE_MS = 2_000;
 

@@ -106,8 +106,9 @@ final class QuorumRpc implements RaftServerRpc {
     }
 
     /**
-     * A node that has lost its disk still gets the requests for its old id, and Ratis (3.3.0) would serve them. The node would
-     * then count as a voter whose log and vote it has forgotten, and shut its log down at the first election timeout.
+     * Rejects a request for another Raft id. A node that has lost its disk has a new id, but Ratis (3.3.0) would still
+     * serve requests for the old one. The node would then count as a voter whose log and vote it has forgotten, and
+     * shut its log down at the first election timeout.
      */
     private void checkRecipient(RaftRpcRequestProto header) throws IOException {
         if (!header.getReplyId().equals(server.getId().toByteString())) {
@@ -154,7 +155,7 @@ final class QuorumRpc implements RaftServerRpc {
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
         if (!request.getPreVote()) {
-            keep(request); // a candidate has voted for itself
+            keep(request); // a candidate votes for itself, so make that vote durable first
         }
         return RequestVoteReplyProto.parseFrom(
                 call(request.getServerRequest(), Kind.REQUEST_VOTE, request.toByteString()));
@@ -162,7 +163,8 @@ final class QuorumRpc implements RaftServerRpc {
 
     @Override
     public AppendEntriesReplyProto appendEntries(AppendEntriesRequestProto request) throws IOException {
-        kept.isIn(request.getLeaderTerm()); // a single voter has requested no votes
+        // Save the term here too: a sole voter becomes leader without the vote request that would have saved it.
+        kept.isIn(request.getLeaderTerm());
         return AppendEntriesReplyProto.parseFrom(
                 call(request.getServerRequest(), Kind.APPEND_ENTRIES, request.toByteString()));
     }

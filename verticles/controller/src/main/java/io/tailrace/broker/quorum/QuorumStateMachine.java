@@ -130,7 +130,10 @@ final class QuorumStateMachine extends BaseStateMachine {
         return position.index();
     }
 
-    /** A snapshot that fails with an {@link IOException} is taken later. At any other failure Ratis (3.3.0) closes the log. */
+    /**
+     * Writes a snapshot's checksum file. Converts the unchecked exception of a full disk to an {@link IOException},
+     * after which Ratis (3.3.0) retries the snapshot instead of closing the log.
+     */
     private static MD5Hash saveDigest(File snapshot) throws IOException {
         try {
             return MD5FileUtil.computeAndSaveMd5ForFile(snapshot);

@@ -73,7 +73,9 @@ public final class RatisMetadataLog implements MetadataLog {
 
     private static final int NO_NODE = -1;
 
-    /** How often to check whether a new voter knows of its promotion. The checks span a few heartbeats. */
+    /**
+     * The maximum number of checks whether a new voter has received its promotion. Together they last a few heartbeats.
+     */
     private static final int VOTE_KNOWN_TRIES = 50;
 
     private static final Executor LATER = CompletableFuture.delayedExecutor(40, TimeUnit.MILLISECONDS);
@@ -96,7 +98,7 @@ public final class RatisMetadataLog implements MetadataLog {
     /** The last term in which this node, as leader, admitted an observer. */
     private volatile long observerLetInAtTerm = -1;
 
-    /** Ratis cannot describe its state before it has read its files. */
+    /** True once Ratis has read its files. It cannot describe its state before that. */
     private volatile boolean open;
 
     /** The latest snapshot request. Guarded by this. */
@@ -181,9 +183,9 @@ public final class RatisMetadataLog implements MetadataLog {
     }
 
     /**
-     * Calls Ratis (3.3.0). Its calls wait for the lock of its server, which it holds while it writes, steps down or completes a
-     * request. So calls must not run on another component's thread. Follow-up work must not run on the thread that delivered the
-     * answer, or it would deadlock.
+     * Calls Ratis (3.3.0) on a dedicated thread, because the call may block: Ratis holds its server's lock while it
+     * writes, steps down or completes a request. The result is delivered on that thread too, because follow-up calls on
+     * Ratis' own thread would deadlock.
      */
     private CompletableFuture<RaftClientReply> ask(Call call) {
         try {
@@ -244,7 +246,9 @@ public final class RatisMetadataLog implements MetadataLog {
                 : transfer(running, null, STEP_DOWN_TIMEOUT_MS);
     }
 
-    /** Returns the live voter with the longest log. It can be elected at once, without an election timeout. */
+    /**
+     * Returns the best successor for this leader: the live voter with the longest log, which can be elected at once.
+     */
     private Optional<RaftPeerId> heir(QuorumView seen) {
         return seen.voters().stream()
                 .filter(it -> it.nodeId() != config.self().nodeId() && isAlive(it))
@@ -366,8 +370,8 @@ public final class RatisMetadataLog implements MetadataLog {
     }
 
     /**
-     * Completes when the new voter has its promotion in its log, or does not respond. Until then Ratis treats it as an observer
-     * that casts no vote; if this leader died before, the other voters might be too few.
+     * Completes when a new voter has its promotion in its log, or after a few heartbeats without that. Until then it
+     * casts no vote, so the other voters might be too few if this leader failed.
      */
     private CompletionStage<Void> known(int nodeId, int triesLeft) {
         RaftServer running = server;
@@ -436,8 +440,9 @@ public final class RatisMetadataLog implements MetadataLog {
     }
 
     /**
-     * A joining voter did not catch up in time. Ratis (3.3.0) waits for every observer that this leader admitted, so a dead one
-     * blocks all others. After the failure it sends to none of them any more; another leader does.
+     * Handles a failed change of members: resigns if the change timed out and this leader has admitted an observer.
+     * Ratis (3.3.0) waits for all observers that a leader has admitted, so a dead one blocks the change, and afterwards
+     * the leader stops replicating to all of them. A new leader resumes that.
      */
     private CompletionStage<Void> notCaughtUp(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;

@@ -13,18 +13,24 @@ import org.apache.ratis.util.TimeDuration;
 final class RatisSettings {
 
     /**
-     * The maximum size of an entry with its header; Ratis rejects larger ones. The controller closes an entry at 256
-     * KiB, after adding at most one unit of 1 MiB.
+     * The maximum size of an entry with its header; Ratis rejects larger ones. The controller ends an entry once it has
+     * 256 KiB, and the last change that it adds may have 1 MiB.
      */
     static final int MAX_ENTRY_BYTES = (256 << 10) + (1 << 20) + (64 << 10);
 
-    /** Ratis checks that an entry, its length and its checksum fit. */
+    /** The write buffer must hold the largest entry with its length and checksum; Ratis checks this. */
     private static final int WRITE_BUFFER_BYTES = MAX_ENTRY_BYTES + 1024;
 
-    /** A segment must hold several of the largest entries. A snapshot frees only whole segments. */
+    /**
+     * The size of a log segment. It must hold several of the largest entries, and be small, because a snapshot frees
+     * only whole segments.
+     */
     private static final int SEGMENT_BYTES = 4 << 20;
 
-    /** About the size of the largest entry, so that all messages between voters have a similar limit. */
+    /**
+     * The size of the chunks in which a snapshot is sent. It is close to the largest entry, so that all messages
+     * between voters have a similar size limit.
+     */
     private static final int SNAPSHOT_CHUNK_BYTES = 1 << 20;
 
     /** A snapshot is taken after this many entries. That limits the replay at start to a few hundred milliseconds. */
@@ -36,7 +42,9 @@ final class RatisSettings {
     /** The random part of the election timeout, which avoids split votes. */
     private static final int JITTER_MS = 500;
 
-    /** A joining node that is silent for this long no longer blocks others. */
+    /**
+     * A change of members fails if the joining node is silent for this long, so that it does not block other changes.
+     */
     private static final int STAGING_MS = 3_000;
 
     private RatisSettings() {}
@@ -54,10 +62,11 @@ final class RatisSettings {
         RaftServerConfigKeys.Rpc.setTimeoutMin(it, ms(config.silenceMs()));
         RaftServerConfigKeys.Rpc.setTimeoutMax(it, ms(config.silenceMs() + JITTER_MS));
         RaftServerConfigKeys.setStagingTimeout(it, ms(STAGING_MS));
-        // The pause of an appender after a voter was unreachable.
+        // How long the leader waits before it retries an unreachable voter.
         RaftServerConfigKeys.Rpc.setSleepTime(it, ms(100));
-        // A single voter need not wait. If several start together, FirstElection has usually elected a leader by then.
-        // If there is a leader, an early candidate does no harm: it first asks whether it would be elected.
+        // The first election timeout is short. A sole voter need not wait at all. With several, FirstElection has
+        // usually elected a leader by then, and an early candidate cannot disturb that leader, because it sends a
+        // pre-vote first.
         int firstMs = config.voters().size() == 1 ? 10 : config.silenceMs() / 4;
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(it, ms(firstMs));
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(it, ms(2 * firstMs));

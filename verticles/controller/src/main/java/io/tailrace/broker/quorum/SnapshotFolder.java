@@ -27,14 +27,14 @@ final class SnapshotFolder extends SimpleStateMachineStorage {
         return isEmpty ? null : super.getLatestSnapshot();
     }
 
-    /** Always reads the folder; if that fails, the next call reads it again. */
+    /** Reads the directory and bypasses the cache. If that fails, the next lookup reads it again. */
     @Override
     public @Nullable SingleFileSnapshotInfo loadLatestSnapshot() {
         isEmpty = false;
         return super.loadLatestSnapshot();
     }
 
-    /** @param found null if the folder was read and holds none */
+    /** @param found the newest snapshot, or null if the directory was read and has none */
     @Override
     public synchronized @Nullable SingleFileSnapshotInfo updateLatestSnapshot(@Nullable SingleFileSnapshotInfo found) {
         if (found != null) {

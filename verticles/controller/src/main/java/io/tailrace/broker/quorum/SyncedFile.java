@@ -33,7 +33,10 @@ public final class SyncedFile {
         syncFolderOf(file);
     }
 
-    /** Syncs the directory that contains {@code file}. Windows cannot open a directory, and journals names itself. */
+    /**
+     * Syncs the directory that contains {@code file}. Does nothing on Windows, which cannot open a directory, and whose
+     * file system journals renames.
+     */
     public static void syncFolderOf(Path file) throws IOException {
         Path folder = file.toAbsolutePath().getParent();
         if (folder == null) {

@@ -8,14 +8,14 @@ import java.util.concurrent.locks.ReentrantLock;
 /**
  * Replaces Ratis' class of the same name with one that loses no signal.
  *
- * <p>Ratis' own class loses a signal that arrives between a thread's check for work and its timed wait. So the thread
- * that applies entries polls ten times a second, with no setting against it. Here a signal stays until a thread has
- * waited for it, and that thread polls once in ten seconds. This module comes before Ratis on every class path;
- * otherwise an idle node would only be busier.
+ * <p>Ratis' own class loses a signal that arrives between a thread's check for work and its timed wait. To make up for
+ * that, the thread that applies entries polls ten times a second, which no setting changes. This class keeps a signal
+ * until a thread waits for it, so that thread polls only every ten seconds. It takes effect because this module
+ * precedes Ratis on the class path; Ratis' class would only cost more CPU.
  */
 public class AwaitForSignal {
 
-    /** Identifies the thread that needs no polling. All other threads keep their timeouts. */
+    /** The name suffix of the Ratis thread that applies entries. Only that thread's polling interval is lengthened. */
     private static final String APPLIES = "StateMachineUpdater";
 
     private static final long POLL_MS = 10_000;
@@ -25,7 +25,7 @@ public class AwaitForSignal {
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition signaled = lock.newCondition();
 
-    /** Guarded by the lock. */
+    /** True if a signal has arrived that no thread has consumed. Guarded by the lock. */
     private boolean pending;
 
     /** Creates the signal for the thread with this name. */
@@ -34,7 +34,7 @@ public class AwaitForSignal {
         this.applies = name.toString().endsWith(APPLIES);
     }
 
-    /** Waits for a signal, or takes one that came before. */
+    /** Waits for a signal, or returns at once if one is pending. */
     public void await() throws InterruptedException {
         lock.lock();
         try {

@@ -6,13 +6,13 @@ import java.util.function.Supplier;
 /**
  * Replaces Ratis' class of the same name with one that registers nothing.
  *
- * <p>Ratis registers each server with JMX, and no setting turns that off. The first use of the platform's JMX server
- * costs a start more CPU than all of Ratis does: it also parses the configurations of the flight recorder. This module
- * comes before Ratis on every class path; otherwise a start would only be slower.
+ * <p>Ratis registers each server with JMX, and no setting turns that off. Starting the platform's JMX server costs more
+ * CPU than starting Ratis itself. This class takes effect because its module precedes Ratis on the class path; Ratis'
+ * class would only slow the node's start.
  */
 public class JmxRegister {
 
-    /** Returns no name: nothing was registered. */
+    /** Registers nothing, and returns an empty name. */
     public synchronized String register(Object bean, Iterable<Supplier<String>> names) {
         return "";
     }

@@ -8,8 +8,9 @@ import org.apache.ratis.util.function.CheckedConsumer;
  * Replaces Ratis' class of the same name with one that monitors nothing.
  *
  * <p>Ratis polls all garbage collectors three times a second, to make a leader step down after a long pause; no setting
- * turns that off. Such a leader learns of its successor from the first voter that it contacts, and commits nothing
- * until then. This module comes before Ratis on every class path; otherwise an idle node would only be busier.
+ * turns that off. It is not needed for safety: a replaced leader cannot commit, and learns of its successor from the
+ * first voter that it contacts. This class takes effect because its module precedes Ratis on the class path; Ratis'
+ * class would only cost more CPU.
  */
 public final class JvmPauseMonitor {
 
