@@ -84,7 +84,8 @@ record CoordinatorLoader(
             }
             if (result.records().isEmpty()) {
                 result.records().release();
-                // No record is left below the high watermark: compaction has removed them, or replicas are behind.
+                // Loading is complete if the high watermark has reached the end, because compaction has then removed
+                // the remaining records. Otherwise the followers are behind, so read again.
                 return result.highWatermark() >= endOffset ? Future.succeededFuture() : readFrom(offset, endOffset);
             }
             long next = result.records().endOffset();

@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rejects requests that would let the coordinators of one topic outgrow their share of the heap. New entries are
- * rejected first, so that existing groups can still grow for a while. Thread-safe.
+ * Rejects requests that would let the coordinators of one internal topic exceed their share of the heap. New groups or
+ * transactional ids are rejected at a lower limit, so that existing ones can still grow for a while. Thread-safe.
  */
 record StateAdmission(StateMemory memory) {
 
@@ -20,12 +20,18 @@ record StateAdmission(StateMemory memory) {
     /** The fraction of the memory that new entries may fill. The rest is reserved for existing entries. */
     private static final double NEW_ENTRIES = 0.9;
 
-    /** A node that leads few partitions, as after a restart, still accepts this fraction. */
+    /**
+     * The minimum fraction of the memory limit that a node may use, even if it leads few partitions, as after a
+     * restart.
+     */
     private static final double MIN_LED = 0.2;
 
     private static final double WARNING_LEVEL = 0.8;
 
-    /** Scales the limit, so that this node still has room if it has to lead every partition that it has a replica of. */
+    /**
+     * Scales the memory limit by the fraction of its replicas that this node leads, so that it has room left if it must
+     * take over the others.
+     */
     void follow(TopicImage topic, int nodeId) {
         long replicas = topic.partitions().stream()
                 .filter(it -> it.replicas().contains(nodeId))
@@ -35,7 +41,10 @@ record StateAdmission(StateMemory memory) {
         memory.limitTo(NEW_ENTRIES * Math.max(MIN_LED, (double) led / Math.max(1, replicas)));
     }
 
-    /** Returns false if the request must be rejected. It computes the growth only near the limit. */
+    /**
+     * Returns false if a request must be rejected for lack of memory. The request's effect on the state is computed
+     * only near the limit.
+     */
     boolean admits(Supplier<Growth> request) {
         long used = memory.usedBytes();
         if (used < WARNING_LEVEL * memory.limitBytes()) {

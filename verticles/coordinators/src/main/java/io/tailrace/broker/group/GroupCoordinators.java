@@ -50,7 +50,7 @@ public final class GroupCoordinators {
     /**
      * Passes a Kafka request to the group's coordinator.
      *
-     * @param mayDescribe tests if the client may describe a topic, for requests with patterns
+     * @param mayDescribe tests whether the client may describe a topic; needed for subscriptions by regular expression
      */
     public Future<GroupReply> ask(
             RequestContext context, String groupId, ApiMessage request, Predicate<String> mayDescribe) {
@@ -65,7 +65,7 @@ public final class GroupCoordinators {
         return ask(new KafkaRequest(groupId, request, client));
     }
 
-    /** Passes a Kafka request without patterns to the group's coordinator. */
+    /** Passes a Kafka request that has no subscription by regular expression to the group's coordinator. */
     public Future<GroupReply> ask(RequestContext context, String groupId, ApiMessage request) {
         return ask(context, groupId, request, topic -> false);
     }
@@ -87,7 +87,8 @@ public final class GroupCoordinators {
     }
 
     /**
-     * Returns true if this node cannot serve the group yet, because it loads its partition or is about to. Never fails.
+     * Returns true if this node cannot serve the group yet, because the group's coordinator partition is loading or
+     * about to load. Never fails.
      */
     public Future<Boolean> isLoading(String groupId) {
         return ask(new OffsetRequest.Fetch(groupId, null, -1, false, List.of()))

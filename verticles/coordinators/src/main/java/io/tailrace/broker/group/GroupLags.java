@@ -65,7 +65,10 @@ public final class GroupLags {
         return done.map(all -> new Sample(List.copyOf(tally.largest), tally.lags - tally.largest.size(), tally.groups));
     }
 
-    /** Adds the high watermarks that {@code ends} lacks. */
+    /**
+     * Looks up the high watermarks of the positions' partitions, and adds them to {@code ends} if they are not there
+     * yet.
+     */
     private Future<?> findEnds(List<AdminRequest.Position> positions, Map<TopicPartition, Long> ends) {
         ClusterImage image = metadata.image();
         ShardSplit<ListOffsets.Part, TopicPartition> split = new ShardSplit<>(bus);

@@ -9,9 +9,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Tracks the connection that each group member last used, and notifies its coordinator when that closes. The member
- * then has a grace period in place of its session timeout. Static members are exempt, and a member that sends a request
- * in time stays.
+ * Tracks the connection that each group member last used, and notifies its coordinator when that closes. The
+ * coordinator then removes the member after a short grace period, instead of its session timeout. Static members are
+ * exempt, and a member that sends a request in time stays.
  *
  * <p>The size is bounded by the open connections and their members. Without a grace period, nothing is tracked.
  * Thread-safe; the requests and the close of one connection come from its event loop, in order.
@@ -67,7 +67,7 @@ public final class MemberConnections {
     }
 
     private void report(Member member) {
-        // No request waits for the answer. If this node is not the coordinator, there is nothing to do.
+        // The reply is ignored. If this node is not the coordinator, there is nothing to do.
         Future<GroupReply> unused = groups.ask(new MemberDisconnected(member.groupId(), member.memberId(), graceMs));
     }
 }

@@ -62,7 +62,7 @@ final class BatchFinder {
         return finder.found;
     }
 
-    /** Returns false if the slice contains {@code lastOffset}. */
+    /** Adds the batches of one slice. Returns false if it has reached {@code lastOffset}, which ends the scan. */
     private boolean scan(LogSlice slice, int position, long lastOffset) {
         int at = 0;
         while (slice.sizeBytes() - at >= BatchLayout.HEADER_BYTES) {

@@ -7,14 +7,15 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.vertx.core.Future;
 import java.util.Optional;
 
-/** Reaches the partitions of all nodes. */
+/** Sends log requests to partition leaders on any node. */
 public interface ClusterLog {
 
     /**
      * Sends a request for one partition to its leader. The future completes on the caller's context, and fails only if
      * a shard of this node is unreachable. If another node is unreachable, the reply has a retriable error.
      *
-     * @param sender if present, the leader rejects an append or an offset lookup unless this leadership is current
+     * @param sender the leader epoch that the caller claims for its own partition, if any. An append or offset lookup
+     *     is rejected if that epoch is outdated
      */
     <R> Future<R> ask(PartitionKey partition, LogRequest<R> request, Optional<LeaderClaim> sender);
 }

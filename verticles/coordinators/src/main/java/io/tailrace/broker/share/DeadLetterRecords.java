@@ -21,8 +21,8 @@ import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.common.utils.internals.CloseableIterator;
 
 /**
- * Builds dead letters: the source's records, with Kafka's headers for their origin (KIP-1191). It reads files, so it
- * runs on a worker thread.
+ * Builds the records for a dead letter topic: copies of the failed records, with Kafka's headers that name their origin
+ * (KIP-1191). It reads files, so it runs on a worker thread.
  *
  * @param copy true if key, value and headers are kept; the timestamp always is
  * @param deliveryLimit a record with this many deliveries is reported as exhausted, not as rejected
@@ -39,16 +39,16 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
     private static final long BATCH_BYTES = 256 * 1024;
 
     /**
-     * The letters for a prefix of the due records.
+     * The dead letters for the first of the records that need one.
      *
-     * @param upTo the last offset that was examined; no letter is missing up to there
+     * @param upTo the last source offset that was examined; all records up to it are covered
      */
     record Letters(List<SimpleRecord> records, long upTo) {}
 
     /**
-     * Builds the letters for the due records in the result of a read.
+     * Builds dead letters from the source records in the result of a read.
      *
-     * @param due in offset order
+     * @param due the offset ranges that need a dead letter, in order
      * @param maxLetters the maximum number of letters to return
      */
     Letters letters(Read.Result found, List<GivenUp> due, int maxLetters) {
@@ -76,7 +76,8 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
                         }
                     }
                 } catch (KafkaException unreadable) {
-                    // A malformed or huge record is what a dead-letter topic is for: its letter only names the origin.
+                    // The batch is malformed or too large to read. Its records still get dead letters, with only the
+                    // headers that name their origin.
                     for (GivenUp range : due) {
                         long first = Math.max(range.first(), Math.max(upTo + 1, batch.baseOffset()));
                         for (long offset = first; offset <= Math.min(range.last(), batch.lastOffset()); offset++) {
@@ -130,7 +131,10 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
         return new SimpleRecord(letter.timestamp(), Utils.toNullableArray(letter.key()), null, letter.headers());
     }
 
-    /** Returns the source offsets of this origin's letters in the result of a read, as the headers spell them. */
+    /**
+     * Scans records of the dead letter topic, and returns the source offsets of those that this group wrote for this
+     * partition. The offsets are text, as in the headers.
+     */
     Set<String> offsetsIn(Read.Result letters) {
         Set<String> offsets = new HashSet<>();
         RecordBatchView batch =
@@ -147,7 +151,7 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
                         }
                     }
                 } catch (KafkaException unreadable) {
-                    // Another producer wrote this batch, as letters are always readable.
+                    // Skip the batch. It is from another producer, because our dead letters are always readable.
                 }
             }
         }
@@ -155,7 +159,8 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
     }
 
     /**
-     * Returns the last header of a name. The letter of a letter has two sets of headers, and the newer one comes last.
+     * Returns the value of the last header with this name. A record that was dead-lettered twice has two sets of
+     * headers, and the newer one comes last.
      */
     private static String last(Header[] headers, String name) {
         for (int i = headers.length - 1; i >= 0; i--) {

@@ -17,15 +17,18 @@ import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Searches the newest {@value #MAX_RECORDS} records of a dead letter topic for the letters of one partition. Confined
- * to the context of its verticle.
+ * Searches the newest {@value #MAX_RECORDS} records of a dead letter topic for those that came from one partition, so
+ * that a new leader writes no duplicates. Confined to the context of its verticle.
  *
- * <p>The search reads to the end of the log, not only to the high watermark: the former leader's last letters may still
- * wait for a follower.
+ * <p>The search reads to the end of the log, not only to the high watermark, because the former leader's last dead
+ * letters may not be replicated yet.
  */
 final class DeadLetterSearch {
 
-    /** Other producers may have written since the former leader wrote these letters. */
+    /**
+     * How far back the search reads. It must reach past the records that other producers have written since the former
+     * leader's last dead letters.
+     */
     private static final int MAX_RECORDS = 100_000;
 
     private static final int READ_BYTES = 1 << 20;

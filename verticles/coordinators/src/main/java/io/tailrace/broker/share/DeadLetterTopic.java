@@ -19,7 +19,10 @@ record DeadLetterTopic(ShareServices services, PartitionKey source) {
 
     private static final long TIMEOUT_MS = 10_000;
 
-    /** Returns a topic that accepts dead letters, and creates it if that is allowed. A failure names the remedy. */
+    /**
+     * Returns the dead letter topic, after creating it if necessary and allowed. Fails with a message that says how to
+     * correct a missing or unsuitable topic.
+     */
     Future<TopicImage> find(String name) {
         Optional<TopicImage> known = services.metadata().image().topic(name);
         if (known.isPresent()) {
@@ -52,7 +55,7 @@ record DeadLetterTopic(ShareServices services, PartitionKey source) {
                 name, -1, -1, new TreeMap<>(), Map.of(ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG, Optional.of("true")));
     }
 
-    /** Returns the partition that gets the source's letters. */
+    /** Returns the partition of the dead letter topic to which this source partition writes. */
     PartitionKey partition(TopicImage topic) {
         return PartitionKey.of(topic, source.partition() % topic.partitions().size());
     }

@@ -27,12 +27,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the records that a group has given up to its dead letter topic, each once.
+ * Writes the records that a share group has given up on to its dead letter topic, exactly once.
  *
- * <p>The order is: save that a record is given up, write its letter, save that the letter is written. So a record with
- * a letter is never delivered again, and a new leader searches for the former one's letters before it writes any. The
- * search fences the former leader: the dead letter topic rejects its writes from then on. An idempotent producer
- * repeats a batch with an unknown outcome unchanged. Failed writes are retried without a time limit.
+ * <p>Each record takes three steps: save that it is given up, write its dead letter, save that this is written. So a
+ * dead-lettered record is never delivered again. A new leader first searches for the former leader's dead letters. The
+ * search also fences that leader: the dead letter topic rejects its writes from then on. A batch with an unknown
+ * outcome is sent again unchanged, with an idempotent producer id. Failed writes are retried without a time limit.
  *
  * <p>Confined to the context of its verticle.
  */
@@ -65,7 +65,9 @@ final class DeadLetters {
     private boolean busy;
     private boolean ended;
 
-    /** True if some of the due letters may have been written already. */
+    /**
+     * True if some pending dead letters may already be in the topic, so that it must be searched before the next write.
+     */
     private boolean mayHaveLetters;
 
     private @Nullable Batch batch;
@@ -91,13 +93,16 @@ final class DeadLetters {
         written(saved);
     }
 
-    /** Receives the saved state. Letters may now be written for the records that it lists as given up. */
+    /**
+     * Called after the partition's state was saved. Dead letters may now be written for the records that it lists as
+     * given up.
+     */
     void written(SavedShare saved) {
         written = saved;
         proceed();
     }
 
-    /** Returns true if no letter is due. */
+    /** Returns true if no dead letter is waiting to be written. */
     boolean isIdle() {
         return !busy;
     }
@@ -115,14 +120,14 @@ final class DeadLetters {
         }
     }
 
-    /** Stops; another leader continues. */
+    /** Stops writing. The partition's next leader writes the remaining dead letters. */
     void end() {
         ended = true;
     }
 
     private void writeLetters(List<GivenUp> due) {
         if (services.deadLetterTopic(key.groupId()).isEmpty()) {
-            // The group no longer has a dead letter topic.
+            // The group no longer has a dead letter topic, so finish these records without writing them.
             due.forEach(range -> share.setAside(range.first(), range.last()));
             done();
             return;
@@ -164,7 +169,7 @@ final class DeadLetters {
         });
     }
 
-    /** Skips the records for which a former leader has written a letter. */
+    /** Searches the dead letter topic, and marks the pending records that are already there as written. */
     private Future<Void> skipExistingLetters(TopicImage to, List<GivenUp> due) {
         return new DeadLetterSearch(
                         services.context(), services.deadLetters().log(), leadership, topic.partition(to), records())
@@ -276,7 +281,10 @@ final class DeadLetters {
         return Future.failedFuture(result.message() == null ? result.error().message() : result.message());
     }
 
-    /** Marks only the batch's own ranges as written. Records between them may have been given up since. */
+    /**
+     * Marks the records of a written batch as dead-lettered. It marks only the batch's own ranges, because offsets
+     * between them may have been given up since.
+     */
     private void setAside(Batch done) {
         for (GivenUp range : done.due) {
             if (range.first() <= done.upTo) {
@@ -286,8 +294,8 @@ final class DeadLetters {
     }
 
     /**
-     * Retries with single letters. A single letter that is too large loses its value; its headers still name the
-     * source.
+     * Handles a batch that is too large, by retrying with one dead letter at a time. A single one that is still too
+     * large is written without its value.
      */
     private Future<Void> shrink(Batch open) {
         if (open.letters.size() > 1) {

@@ -32,8 +32,8 @@ final class MinBytesWait {
     }
 
     /**
-     * Returns true if there is something to read. A shard also replies when a partition changes in other ways. Never
-     * fails, because the following read reports any error.
+     * Waits for records or the deadline. The result is false if all reads were empty, which can also happen early, when
+     * a partition's state changes. Never fails: an error counts as true, and the following read reports it.
      */
     Future<Boolean> await(List<Read.Part> parts) {
         Map<Integer, List<Read.Part>> byShard = parts.stream()
@@ -58,7 +58,7 @@ final class MinBytesWait {
     /** Releases the waiting reads. */
     void end() {
         shards.forEach(shard -> {
-            // A shard that has stopped has no waiting read.
+            // Ignore a failure: a shard that has stopped has no waiting read.
             Future<?> unused = services.bus().ask(shard, new ReleaseRead(gate));
         });
     }

@@ -133,7 +133,7 @@ final class ShareFetcher {
         }
     }
 
-    /** At the deadline the fetch returns the records that are available. */
+    /** Handles the fetch's deadline: stops waiting for {@code min.bytes}, and responds with the available records. */
     private void onDeadline() {
         timerId = -1;
         if (isEnough) {
@@ -196,7 +196,7 @@ final class ShareFetcher {
         passed();
     }
 
-    /** Continues with the next partition. */
+    /** Leaves the current partition, and continues with the next. */
     void passed() {
         busy = false;
         next++;

@@ -63,7 +63,10 @@ final class SharePartitionHost {
     private boolean reading;
     private @Nullable DeadLetters deadLetters;
 
-    /** The end of the log when a read last found nothing. Released records below it can be acquired again. */
+    /**
+     * The log's end offset at the last read that found no records. The log is read again only for offsets below it,
+     * such as those of released records, until new records arrive.
+     */
     private long seenTo = Long.MAX_VALUE;
 
     private @Nullable ReadGate watching;
@@ -171,7 +174,7 @@ final class SharePartitionHost {
         wakeWaiting();
     }
 
-    /** Returns true if the group has switched its order by key on or off since the state was loaded. */
+    /** Returns true if the group's setting for delivery in key order has changed since the state was loaded. */
     boolean isOutdated() {
         SharePartition share = state;
         return share != null && share.isByKey() != services.isByKey(key.groupId());
@@ -203,9 +206,7 @@ final class SharePartitionHost {
         List.copyOf(waiting).forEach(ShareFetcher::wake);
     }
 
-    // Fetches
-
-    /** Returns the read for the next records, or empty while none could be delivered. */
+    /** Returns the read position for the next records to deliver, or empty if none can be delivered now. */
     Optional<Read.Part> ahead(int maxBytes) {
         SharePartition share = state;
         return share == null || failure != Errors.NONE || share.nextOffset() == Long.MAX_VALUE
@@ -213,7 +214,7 @@ final class SharePartitionHost {
                 : Optional.of(new Read.Part(partition, share.nextOffset(), maxBytes, leaderEpoch, -1));
     }
 
-    /** Returns true if a read may yield records now. Otherwise, waiting fetches are woken when that changes. */
+    /** Returns true if a read may find records to deliver now. */
     boolean mayHandOut() {
         SharePartition share = state;
         return share != null && !reading && share.room(1, limits()) > 0 && share.nextOffset() < seenTo;
@@ -329,7 +330,7 @@ final class SharePartitionHost {
                 long end = services.isolation(key.groupId()) == Isolation.READ_COMMITTED
                         ? result.lastStableOffset()
                         : result.highWatermark();
-                // Compaction has removed the records.
+                // Skip the offsets up to the end, because compaction has removed their records.
                 share.nothingBetween(from, end - 1);
                 seenTo = Math.max(from, end);
                 watch();
@@ -379,13 +380,11 @@ final class SharePartitionHost {
         });
     }
 
-    // Acknowledgements
-
     /** @param answer called with NONE when the change is durable, or with the error */
     void acknowledge(String member, List<Acknowledgement> acknowledgements, Consumer<Errors> answer) {
         SharePartition share = state;
         if (failure != Errors.NONE || share == null) {
-            // No member has acquired anything here yet.
+            // The state is not loaded or has failed, so no member holds records here.
             answer.accept(failure == Errors.NONE ? Errors.INVALID_RECORD_STATE : failure);
             return;
         }
@@ -424,7 +423,10 @@ final class SharePartitionHost {
         }
     }
 
-    /** Sets the timer. Locks expire in the order of their start, so only a pause can need an earlier timer. */
+    /**
+     * Sets the timer for the next end of a record lock or of a redelivery backoff. Locks expire in the order of their
+     * start, so a running timer needs replacing only if the group has a backoff.
+     */
     private void armExpiry() {
         SharePartition share = state;
         if (share == null || failure != Errors.NONE || (expiryTimer >= 0 && limits().pauseMs() == 0)) {

@@ -41,7 +41,7 @@ public final class SharePartitionsVerticle extends VerticleBase {
 
     private static final long UNLOAD_RETRY_MS = 1_000;
 
-    /** The maximum number of locks in a listing. A longer one would be unreadable. */
+    /** The maximum number of record locks that are listed for an operator, who could not read more. */
     private static final int MAX_LISTED_LOCKS = 1_000;
 
     private final int shard;

@@ -42,7 +42,9 @@ public final class ShareStateVerticle extends VerticleBase {
     private final int nodeId;
     private final Replies replies = new Replies();
 
-    /** The topics that were deleted while a partition was not loaded. */
+    /**
+     * For each coordinator partition that is not loaded yet, the deleted topics whose state it must drop after loading.
+     */
     private final Map<Integer, Set<Uuid>> topicsToDrop = new HashMap<>();
 
     private @Nullable MessageConsumer<Call<ShareStateCall>> consumer;

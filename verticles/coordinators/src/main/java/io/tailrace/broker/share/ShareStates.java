@@ -92,7 +92,11 @@ public final class ShareStates {
                 }));
     }
 
-    /** @param leaderEpoch the epoch of the leader that takes the partition over */
+    /**
+     * Reads a share partition's saved state.
+     *
+     * @param leaderEpoch the epoch of the partition leader that loads the state
+     */
     public Future<ShareStateAnswer> read(ShareKey key, int leaderEpoch) {
         return at(key, new ShareStateRequest.Read(key, leaderEpoch), leader -> nodes.ask(
                         leader,
@@ -128,7 +132,7 @@ public final class ShareStates {
                 }));
     }
 
-    /** Reads only the position of a group. The response has no batches. */
+    /** Reads a group's start offset in a partition, without the states of single records. */
     public Future<ShareStateAnswer> summary(ShareKey key) {
         return at(key, new ShareStateRequest.Read(key, ShareStateRequest.ANY_LEADER), leader -> nodes.ask(
                         leader,
@@ -207,7 +211,10 @@ public final class ShareStates {
                 }));
     }
 
-    /** Deletes the state of partitions that a group no longer reads. State that cannot be deleted now does no harm. */
+    /**
+     * Deletes the state of partitions that a group no longer reads. A failure is only logged, because leftover state
+     * does no harm.
+     */
     public Future<Void> deleteAll(String groupId, Collection<PartitionId> partitions) {
         List<Future<?>> deleted = new ArrayList<>();
         partitions.forEach(

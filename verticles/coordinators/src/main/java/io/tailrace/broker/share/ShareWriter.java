@@ -81,7 +81,8 @@ final class ShareWriter {
         target.write(stateEpoch, saved).onSuccess(written -> {
             writing = false;
             if (state == null) {
-                // The successor may have loaded the state before this write, and deliver the same records again.
+                // This node stopped serving the partition during the write, so fail the acknowledgements. The next
+                // leader may have loaded the state before this write, and would then deliver the same records again.
                 covered.forEach(each -> each.answer().accept(ended));
             } else if (written.error() == Errors.NONE) {
                 covered.forEach(each -> each.answer().accept(Errors.NONE));

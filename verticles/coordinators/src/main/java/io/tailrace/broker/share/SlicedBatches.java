@@ -63,7 +63,10 @@ final class SlicedBatches {
         return keys;
     }
 
-    /** Combines two 32-bit hashes. A collision is harmless: the two keys only wait for each other. */
+    /**
+     * Returns a 64-bit hash of a key. A collision is harmless: records with the two keys are only delivered one after
+     * the other.
+     */
     private static long hash(byte[] key) {
         CRC32C other = new CRC32C();
         other.update(key);

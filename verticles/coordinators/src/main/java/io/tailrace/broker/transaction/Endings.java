@@ -20,9 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Completes decided transactions: takes them from each coordinator, writes their markers, and reports back. Each
- * transaction has at most one writer in each leader epoch, because a repeated marker could end the same producer's next
- * transaction.
+ * Completes transactions whose commit or abort is decided: takes them from each coordinator, writes their markers, and
+ * reports that back to the coordinator. In each leader epoch a transaction has at most one writer, because a repeated
+ * marker could end the same producer's next transaction.
  */
 final class Endings {
 
@@ -31,8 +31,8 @@ final class Endings {
     private static final long RETRY_BACKOFF_MS = 100;
 
     /**
-     * A coordinator in one leader epoch. A new epoch on the same node is like one on another node: it writes all
-     * outstanding markers again, which fences the writers of the old epoch.
+     * A coordinator in one leader epoch. After a new epoch, even on the same node, all outstanding markers are written
+     * again, which fences the writers of the old epoch.
      */
     private record Term(HostedCoordinator<TransactionRequest, TransactionAnswer, Decided> coordinator, int epoch) {
 
@@ -69,7 +69,7 @@ final class Endings {
                         },
                         error -> {
                             polling.remove(coordinator);
-                            // A loading coordinator is served again when it becomes active.
+                            // Poll again later. If the coordinator is loading, polling resumes when it becomes active.
                             vertx.setTimer(RETRY_BACKOFF_MS, again -> serve(coordinator));
                         }));
     }
@@ -90,7 +90,9 @@ final class Endings {
 
     private void report(Term term, Transaction transaction) {
         if (!term.isCurrent()) {
-            drop(term, transaction); // the report could complete the producer's next transaction
+            // The leader epoch has changed. Do not report the markers as written, because the coordinator might apply
+            // that to the producer's next transaction.
+            drop(term, transaction);
             return;
         }
         Told told = new Told(transaction.transactionalId(), transaction.producerId(), transaction.producerEpoch());
@@ -112,7 +114,8 @@ final class Endings {
                                     if (term.coordinator().isActive()) {
                                         vertx.setTimer(RETRY_BACKOFF_MS, again -> report(term, transaction));
                                     } else {
-                                        // The next coordinator completes it again, even if that is this node.
+                                        // The coordinator is no longer active. The next one, even on this node, writes
+                                        // the markers again.
                                         drop(term, transaction);
                                     }
                                 }));

@@ -21,10 +21,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MarkerGate {
 
-    /** A hold ends by itself after this time. */
+    /** The maximum time for which markers are held back for a backup. */
     private static final long MAX_HOLD_MS = 2_000;
 
-    /** Markers that take longer are stuck, and a hold would only stop the other transactions too. */
+    /**
+     * A transaction whose markers have been in flight for longer counts as stuck. A backup does not wait for it,
+     * because all other transactions would be held back meanwhile.
+     */
     private static final long STUCK_NS = TimeUnit.SECONDS.toNanos(1);
 
     private record Hold(long id, long timerId, Promise<Set<TopicPartition>> quiet, List<Runnable> waiting) {}
@@ -49,7 +52,8 @@ public final class MarkerGate {
     }
 
     /**
-     * Writes the markers of one transaction on the calling context: now, or when the hold ends.
+     * Writes the markers of one transaction on the calling context: at once, or after {@link #release} if markers are
+     * being held back.
      *
      * @param pending a concurrent set of the partitions that still lack their marker
      */
@@ -94,9 +98,11 @@ public final class MarkerGate {
     }
 
     /**
-     * Ends any earlier hold and begins this one. Completes, on any thread, when no markers are in flight.
+     * Starts holding back new markers, and ends any earlier hold. Completes, on any thread, when no markers are in
+     * flight.
      *
-     * @param skipsStuck if true, the hold does not wait for stuck transactions, and returns the partitions that lack their markers
+     * @param skipsStuck true to ignore transactions whose markers are stuck, and to return the partitions that lack
+     *     them; false to fail if there are any
      */
     public synchronized Future<Set<TopicPartition>> hold(long id, boolean skipsStuck) {
         if (hold != null) {
@@ -113,7 +119,7 @@ public final class MarkerGate {
         return quiet.future();
     }
 
-    /** Ends a hold; returns false if it has ended already. */
+    /** Lets the markers that {@link #hold} has held back proceed. Returns false if that hold has already ended. */
     public synchronized boolean release(long id) {
         Hold ending = hold;
         if (ending == null || ending.id() != id) {

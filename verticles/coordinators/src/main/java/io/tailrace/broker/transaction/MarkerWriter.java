@@ -142,8 +142,8 @@ record MarkerWriter(Vertx vertx, MetadataView metadata, int nodeId, LocalMarkers
     }
 
     /**
-     * Returns true if the partition needs no further attempt. A later producer epoch implies that the transaction has
-     * ended.
+     * Returns true if the marker needs no retry after this result. That includes INVALID_PRODUCER_EPOCH, because a
+     * newer epoch implies that the transaction has ended.
      */
     private static boolean isDone(Errors error) {
         return error == Errors.NONE || error == Errors.INVALID_PRODUCER_EPOCH;

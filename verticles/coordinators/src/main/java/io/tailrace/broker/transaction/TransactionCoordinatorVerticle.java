@@ -46,7 +46,7 @@ public final class TransactionCoordinatorVerticle extends VerticleBase {
         return Future.all(shards.stream().map(TransactionShard::start).toList());
     }
 
-    /** Redirects all waiting requests to the next coordinator. */
+    /** Rejects all waiting requests with NOT_COORDINATOR, so that their clients find the next coordinator. */
     @Override
     public Future<?> stop() {
         return Future.join(shards.stream().map(TransactionShard::stop).toList());

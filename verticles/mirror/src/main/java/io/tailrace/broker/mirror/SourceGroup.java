@@ -132,9 +132,8 @@ record SourceGroup(
                                 broker, ShareOffsets.describe(id), ShareOffsets.VERSION)
                         .map(ShareOffsets::asCommitted)
                 : source.<OffsetFetchResponseData>ask(broker, request, OFFSET_FETCH_VERSION)
-                        .recover(failure -> failure
-                                        instanceof
-                                        UnsupportedVersionException // brokers before Kafka 2.5 lack requireStable
+                        // Brokers before Kafka 2.5 do not support requireStable.
+                        .recover(failure -> failure instanceof UnsupportedVersionException
                                 ? source.ask(broker, request.setRequireStable(false), OFFSET_FETCH_VERSION)
                                 : Future.failedFuture(failure));
         return fetched.map(response -> {
