@@ -22,9 +22,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The uncommitted records of one partition in a {@link TransactedRun}, and the order in which they may start. Pure.
  *
- * <p>A task is <i>pending</i>, then <i>admitted</i> to its lane, and <i>finished</i> when it and all earlier tasks are done. A group has one
- * offset for each partition, so a transaction can commit only finished tasks. Admission is in offset order, and limits how far work runs
- * ahead of an unfinished task.
+ * <p>A task is first <i>pending</i>. It is then <i>admitted</i> to its lane, the queue of tasks that must run in order,
+ * such as those of one key. It is <i>finished</i> when it and all earlier tasks are done. A group has one offset for
+ * each partition, so a transaction can commit only finished tasks. Tasks are admitted in offset order, which limits how
+ * far the work runs ahead of an unfinished task.
  */
 final class Backlog {
 
@@ -37,20 +38,26 @@ final class Backlog {
         final Backlog backlog;
         final Object lane;
 
-        /** The number of the last transaction before the task arrived. It joins only later ones, so that each transaction has an end. */
+        /**
+         * The number of the transaction that was current when this task arrived. The task joins only later ones, so
+         * that a steady flow of records cannot keep a transaction open.
+         */
         final long arrivedAfter;
 
         List<RawRecord> records;
         OnFailure.@Nullable History failures;
 
-        /** The running call, or the one that has a result. */
+        /** The call of the application's work for this task, running or returned; null if there is none. */
         @Nullable
         WorkCall call;
 
         /** True while the task waits for its retry. */
         boolean isPaused;
 
-        /** True if the task may not finish soon. Until it has a result, no later task of the partition is admitted. */
+        /**
+         * True if the task has failed or stalled before, and so might block the next transaction too. Later tasks of
+         * the partition are not started until it has a result.
+         */
         boolean isSuspect;
 
         private boolean isBegun;
@@ -76,12 +83,15 @@ final class Backlog {
         }
     }
 
-    /** The tasks that the open transaction accepts. */
+    /** The conditions under which the open transaction accepts more tasks. */
     static final class Admission {
 
         final long transaction;
 
-        /** True for the transaction after an abort. It leaves out suspect tasks, so that they cannot abort every transaction. */
+        /**
+         * True for the first transaction after an abort. It excludes tasks that have failed or stalled, so that they
+         * cannot abort every transaction.
+         */
         final boolean isRecovery;
 
         final int maxLaneDepth;
@@ -112,7 +122,7 @@ final class Backlog {
     private final Map<Object, Deque<Task>> lanes = new HashMap<>();
     private final Queue<Task> ready = new PriorityQueue<>(Comparator.comparingLong(Task::offset));
 
-    /** The admitted tasks that have failed or are suspect, until they are done. */
+    /** The admitted tasks that have failed or stalled, and are not done yet. */
     private final Set<Task> failing = new HashSet<>();
 
     /** The offset of the last task that has written to the open transaction. */
@@ -198,7 +208,7 @@ final class Backlog {
         return true;
     }
 
-    /** Makes a task ready for a new call. A pending task becomes ready when it is admitted. */
+    /** Makes a task ready to be called again. This has no effect unless it is the first in its lane. */
     void offerAgain(Task task) {
         if (isFirstInLane(task) && !ready.contains(task)) {
             ready.add(task);
@@ -217,7 +227,10 @@ final class Backlog {
         }
     }
 
-    /** Replaces a batch by one task for each record. Batches have a lane depth of 1, so no later task is admitted. */
+    /**
+     * Replaces a batch by one task for each record, in the same place. This is safe because a lane admits only one
+     * batch at a time.
+     */
     void split(Task batch) {
         List<Task> others = new ArrayList<>();
         for (RawRecord record : batch.records.subList(1, batch.records.size())) {
@@ -257,7 +270,10 @@ final class Backlog {
         return lastWritten >= 0;
     }
 
-    /** Returns true if only finished tasks have written to the open transaction. */
+    /**
+     * Returns true if the transaction may commit as far as this partition is concerned: every task that has written to
+     * it is done, and so are all earlier tasks.
+     */
     boolean canCommit() {
         return admitted.isEmpty() || admitted.element().offset() > lastWritten;
     }
@@ -289,7 +305,7 @@ final class Backlog {
         return pending;
     }
 
-    /** Leaves all tasks to the partition's next owner. */
+    /** Drops all tasks without committing them. The partition's next owner processes their records. */
     void abandon() {
         for (Task task : requeue()) {
             if (task.isBegun) {

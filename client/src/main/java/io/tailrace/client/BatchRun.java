@@ -31,8 +31,8 @@ import org.apache.kafka.common.errors.RecordDeserializationException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Processes records in batches. Batches that run at the same time share no lane, so each key or partition stays in order. It runs only on
- * the user's context.
+ * Processes records in batches. Batches that run at the same time share no partition, or no key if the order is by key.
+ * It runs only on the subscriber's context.
  */
 final class BatchRun<K, V> {
 
@@ -86,7 +86,10 @@ final class BatchRun<K, V> {
         }
     }
 
-    /** Pauses a partition with many waiting records, so that reading can continue for the others. */
+    /**
+     * Updates the number of waiting records of a partition. A partition with too many is paused, so that the others can
+     * still be read.
+     */
     private void count(TopicPartition partition, int change) {
         boolean isFull = waitingCounts.merge(partition, change, Integer::sum) > (long) maxRecords * plan.maxBatches();
         if (isFull && held.add(partition)) {
@@ -140,7 +143,7 @@ final class BatchRun<K, V> {
                 all.remove();
                 count(item.record().topicPartition(), -1);
                 if (item.ledger().begin()) {
-                    batch.add(item); // otherwise the partition's next owner starts with this record
+                    batch.add(item); // False if the partition is being revoked; its next owner then gets this record
                 }
             }
         }
@@ -165,7 +168,10 @@ final class BatchRun<K, V> {
         });
     }
 
-    /** @param onEnd receives null when the batch is done, or the failure that ends the processing; always in a later task */
+    /**
+     * @param onEnd called in a later event-loop task, with null when the batch is done, or with the failure that ends
+     *     the processing
+     */
     private void attempt(List<Item> all, History history, Consumer<@Nullable Throwable> onEnd) {
         List<Item> batch = all.stream().filter(item -> !item.ledger().isLost()).toList();
         AtomicBoolean isDecoded = new AtomicBoolean();
@@ -222,7 +228,7 @@ final class BatchRun<K, V> {
         }
     }
 
-    /** Tries each record alone, to find those that have failed the batch. */
+    /** Retries a failed batch one record at a time, to find the records that cause the failure. */
     private void attemptEach(Iterator<Item> items, History history, Consumer<@Nullable Throwable> onEnd) {
         if (items.hasNext()) {
             attempt(List.of(items.next()), history.copy(), andThen(onEnd, () -> attemptEach(items, history, onEnd)));

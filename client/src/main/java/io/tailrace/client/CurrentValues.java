@@ -89,7 +89,10 @@ public final class CurrentValues<K, V> {
                 Optional.empty());
     }
 
-    /** The gateway sends UTF-8 as a string, and other bytes as Base64 in an object. */
+    /**
+     * Decodes a key, value or header from the gateway's JSON, which has UTF-8 text as a string, and other bytes as an
+     * object with Base64.
+     */
     private static byte @Nullable [] bytes(@Nullable Object field) {
         if (field instanceof JsonObject binary) {
             return Base64.getDecoder().decode(binary.getString("base64"));

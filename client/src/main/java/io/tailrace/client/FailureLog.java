@@ -8,18 +8,24 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs and counts the retries, dead letters and skipped records of one processing. It runs only on the user's context. */
+/**
+ * Logs and counts the retries, dead letters and skipped records of one processing. It runs only on the subscriber's
+ * context.
+ */
 final class FailureLog {
 
-    /** Counts the steps of failure rules, for {@link ClientMeters}. */
+    /** Is notified of each retry, dead letter and skipped record, so that {@link ClientMeters} can count them. */
     interface Listener {
         void onStep(Step step, String group, String topic);
     }
 
-    /** The logger's name is part of applications' log settings. */
+    /** Named after RecordWork rather than this class, because applications may have that name in their log settings. */
     private static final Logger log = LoggerFactory.getLogger(RecordWork.class);
 
-    /** An outage fails every record, so most retries are only counted. */
+    /**
+     * The minimum time between two log lines about retries. An outage fails every record, so the other retries are only
+     * counted.
+     */
     private static final long RETRY_LINE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final int MAX_CAUSES = 32;
@@ -69,7 +75,9 @@ final class FailureLog {
         nextRetryLineNanos = now + RETRY_LINE_INTERVAL_NANOS;
     }
 
-    /** Adds the root cause, which is often the exception that a rule has matched. */
+    /**
+     * Describes a failure together with its root cause, which is often the exception that a failure rule has matched.
+     */
     private static String describe(Throwable failure) {
         Throwable root = failure;
         for (int i = 0; i < MAX_CAUSES && root.getCause() != null; i++) {

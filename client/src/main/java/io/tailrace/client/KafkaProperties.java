@@ -30,7 +30,10 @@ public final class KafkaProperties {
 
     private static final Logger log = LoggerFactory.getLogger(KafkaProperties.class);
 
-    /** Settings whose effect a program would miss, each with the values that describe what this client does anyway. */
+    /**
+     * Kafka properties that this client ignores, and that cause a warning if they are set. Each is mapped to the values
+     * that need no warning, because the client behaves that way anyway.
+     */
     private static final Map<String, List<String>> WITHOUT_EFFECT = Map.of(
             "partitioner.class",
             List.of(),

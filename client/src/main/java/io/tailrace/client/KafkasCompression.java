@@ -2,13 +2,17 @@
 package io.tailrace.client;
 
 /**
- * Declares {@link #compression} without naming the enum of kafka-clients, whose package differs between versions.
- * Reflection loads every class in a method's signature. {@link ClientOptions} therefore names the enum only as a type
- * argument, which is erased, and works with versions that lack it.
+ * A superclass that declares {@link #compression} for {@link ClientOptions}, with a type parameter in place of Kafka's
+ * {@code CompressionType}. That enum's package differs between versions of kafka-clients, and reflection loads every
+ * class in a method's signature. A type argument is erased, so {@code ClientOptions} also works with versions that have
+ * the enum elsewhere.
  */
 abstract sealed class KafkasCompression<T extends Enum<T>> permits ClientOptions {
 
-    /** Returns a constant of {@code T}. The type is {@code Object}, because the verifier would load a narrower type. */
+    /**
+     * Returns the compression as a constant of {@code T}. The return type is {@code Object}, because the JVM's verifier
+     * would load a narrower type.
+     */
     abstract Object kafkaCompressionType();
 
     /** Returns the compression of produced batches, as the {@code CompressionType} of kafka-clients 4.4. */

@@ -7,7 +7,10 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Schedules items in parallel, but one at a time and in order within each lane. Lanes take turns. Pure. */
+/**
+ * Schedules items in parallel, but one at a time and in order within each lane, such as a partition or a key. Lanes
+ * take turns. Pure.
+ */
 final class Lanes<L, T> {
 
     /** An item to process, and the lane to pass to {@link #done} afterwards. */

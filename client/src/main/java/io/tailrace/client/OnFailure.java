@@ -42,12 +42,15 @@ public final class OnFailure {
 
     private record Case(Predicate<? super Throwable> matches, OnFailure rule) {}
 
-    /** The failures of one record or batch. Each rule counts its own, so an outage uses up no retries of another rule. */
+    /**
+     * Counts the failures of one record or batch, separately for each rule. So failures under one rule, as in an
+     * outage, do not use up the retries of another.
+     */
     static final class History {
 
         private final Map<OnFailure, Integer> counts = new IdentityHashMap<>(2);
 
-        /** Counts the failure, and returns the step that follows it. */
+        /** Counts a failure, and returns the action to take: retry, dead letter, skip or stop. */
         Step add(OnFailure rules, Throwable failure) {
             OnFailure rule =
                     failure instanceof AsyncRecords.UnavailableException ? AWAIT_DECODER : rules.ruleFor(failure);
@@ -66,10 +69,13 @@ public final class OnFailure {
     private static final int MAX_DOUBLINGS = 20;
     private static final int MAX_CAUSES = 32;
 
-    /** The rule of a program that has chosen none. */
+    /** The rule that applies if the application sets none. */
     static final OnFailure DEFAULT = stop();
 
-    /** An outage of a decoder's service must not turn good records into dead letters, whatever the program's rule is. */
+    /**
+     * The rule while a service that a decoder needs, such as a schema registry, is down. It overrides the application's
+     * rule, so that an outage does not turn good records into dead letters.
+     */
     private static final OnFailure AWAIT_DECODER = retryForever(Duration.ofMillis(100), Duration.ofSeconds(5));
 
     private final List<Step> steps;
@@ -124,14 +130,18 @@ public final class OnFailure {
         return of(new Stop());
     }
 
-    /** Adds the steps that follow when the retries of this rule are used up. The {@link #when} rules of both stay. */
+    /**
+     * Returns a rule that continues with the steps of {@code next} when this rule's retries are used up. It keeps the
+     * {@link #when} rules of both.
+     */
     public OnFailure then(OnFailure next) {
         return new OnFailure(concat(steps, next.steps), concat(cases, next.cases));
     }
 
     /**
-     * Applies another rule, instead of this one's steps, if the failure or one of its causes has this type. The first matching rule wins.
-     * The causes of a {@link RecordDeserializationException} are ignored, because a parser's {@code IOException} is no outage.
+     * Applies another rule, instead of this one's steps, if the failure or one of its causes has this type. The first
+     * matching rule wins. The causes of a {@link RecordDeserializationException} are ignored, so that a parser's
+     * {@code IOException} does not match a rule for network errors.
      */
     public OnFailure when(Class<? extends Throwable> type, OnFailure rule) {
         return when(
@@ -163,7 +173,7 @@ public final class OnFailure {
     }
 
     /**
-     * Returns the step that follows a failure: a single {@link Retry} with its pause, or a last step.
+     * Returns the action after a failure: a single {@link Retry} with its pause, or a dead letter, skip or stop.
      *
      * @param attempts the number of failed attempts, including this one
      * @param isRetriable false for bytes that cannot be deserialized

@@ -10,7 +10,10 @@ import io.vertx.core.Promise;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/** Reads a member's records for a {@link BatchRun} or a {@link TransactedRun}, one portion for each {@link #read}. It runs only on the user's context. */
+/**
+ * Reads a group member's records for a {@link BatchRun} or a {@link TransactedRun}. Each {@link #read} gets one
+ * portion: the records that are decompressed at a time. It runs only on the subscriber's context.
+ */
 final class PortionReader {
 
     private final GroupMember member;

@@ -46,7 +46,7 @@ public final class Processing<K, V> {
         TRANSACTIONS
     }
 
-    /** The settings of a processing. A plan does not change once a {@link Processing} has it. */
+    /** The settings of a {@link Processing}. They are mutable only while a copy is being built. */
     static final class Plan<K, V> {
 
         private final Membership membership;
@@ -91,7 +91,10 @@ public final class Processing<K, V> {
             return maxBatches == null ? 1 : maxBatches;
         }
 
-        /** Records with equal lanes are processed one after the other. */
+        /**
+         * Returns the function that maps a record to its ordering key. Records with equal keys are processed one after
+         * the other.
+         */
         Function<RawRecord, Object> lane() {
             return lane;
         }
@@ -220,7 +223,8 @@ public final class Processing<K, V> {
     }
 
     /**
-     * Processes records exactly once: the records that the work sends become readable, and its input counts as done, together or not at all.
+     * Processes records exactly once: the records that the work sends become readable, and its input counts as done,
+     * together or not at all.
      *
      * <pre>{@code
      * consumer.process("billing", "orders")
@@ -230,12 +234,14 @@ public final class Processing<K, V> {
      *         .run()
      * }</pre>
      *
-     * <p>A transaction holds many records and their dead letters, and accepts no more after two seconds. If it is aborted, the client writes
-     * the results of healthy records again in the next one, at new offsets, without calling their work. Work that sends after an earlier
-     * send has completed may have used that offset, so it is called again. So is work whose partition has moved. The result counts once.
+     * <p>A transaction holds many records and their dead letters, and accepts no more after two seconds. If it is
+     * aborted, the client writes the results of the successful calls again in the next one, at new offsets, without
+     * repeating the calls. The work is repeated in two cases: if it waited for one send before it made another, because
+     * the later record may contain the earlier offset; and if its partition has moved to another member. Only one
+     * result is ever committed.
      *
-     * <p>Without {@link #onFailure}, work that fails with an {@link java.io.IOException} or a {@link
-     * org.apache.kafka.common.errors.RetriableException} is retried, and any other failure ends the processing.
+     * <p>Without {@link #onFailure}, work that fails with an {@link java.io.IOException} or a
+     * {@link org.apache.kafka.common.errors.RetriableException} is retried, and any other failure ends the processing.
      *
      * @param producer used by this processing alone, because its transactions run one after the other
      * @param work replaces work that was given to {@code process}

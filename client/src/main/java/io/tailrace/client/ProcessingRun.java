@@ -23,10 +23,10 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a {@link Processing} record by record. It reads ahead in each partition, so that slow work in one partition
- * stops no other.
+ * Runs a {@link Processing} record by record. It reads ahead in each partition, so that slow work in one partition does
+ * not block the others.
  *
- * <p>The member runs on the client's context and passes its records in portions to the user's context, where all
+ * <p>The member runs on the client's context and passes its records in bulk to the subscriber's context, where all
  * scheduling happens. A thread switch for each record would cost many times more than the record itself.
  */
 final class ProcessingRun<K, V> {
@@ -92,7 +92,7 @@ final class ProcessingRun<K, V> {
         });
     }
 
-    // On the user's context
+    // The methods below run on the subscriber's context.
 
     private void add(Delivered delivered) {
         Origin origin = delivered.records().origin();
@@ -132,7 +132,8 @@ final class ProcessingRun<K, V> {
         if (!end.future().isComplete() && job.item().ledger().begin()) {
             attempt(job, null);
         } else {
-            lanes.done(job.lane()); // the partition's next owner starts with this record
+            // The processing has ended or the partition is revoked, so its next owner gets this record.
+            lanes.done(job.lane());
         }
     }
 
@@ -182,7 +183,7 @@ final class ProcessingRun<K, V> {
         });
     }
 
-    /** Leaves the record to the next owner of its partition. */
+    /** Drops a job without acknowledging its record, which the partition's next owner then gets. */
     private void abandon(Job<Object, Item> job) {
         job.item().ledger().giveUp();
         lanes.done(job.lane());

@@ -25,7 +25,10 @@ import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
-/** The parts that all kinds of {@link Processing} share: calls of the user's work, and failure rules. It runs only on the user's context. */
+/**
+ * The code that all kinds of {@link Processing} share: it calls the application's work, and applies failure rules. It
+ * runs only on the subscriber's context.
+ */
 record RecordWork<K, V>(
         Bridge bridge, Context user, RecordDecoder<K, V> records, Writer deadLetters, FailureLog failures) {
 
@@ -96,7 +99,10 @@ record RecordWork<K, V>(
         user.owner().setTimer(Math.max(1, pause.toMillis()), due -> user.runOnContext(later -> task.run()));
     }
 
-    /** Applies the last step of a rule outside of a transaction. The result fails if the processing has to end. */
+    /**
+     * Applies the action that follows the retries, outside of a transaction: writes a dead letter, skips the record, or
+     * fails to end the processing.
+     */
     Uni<?> giveUp(Step step, RawRecord record, Throwable failure) {
         if (step instanceof OnFailure.Stop) {
             return Uni.createFrom().failure(failure);

@@ -9,17 +9,20 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 
-/** The state of one open transaction of a {@link TransactedRun}. It runs only on the user's context. */
+/** The state of one open transaction of a {@link TransactedRun}. It runs only on the subscriber's context. */
 final class RunTransaction {
 
-    /** Bounds the outputs that a run keeps for a repetition. */
+    /**
+     * The maximum size of one transaction's output records, which are kept in memory to be written again after an
+     * abort.
+     */
     private static final long MAX_BYTES = 32 << 20;
 
     final Transaction txn;
     final Backlog.Admission admission;
     final TransactionPace pace;
 
-    /** The calls that have started in this transaction and are not done. */
+    /** The calls of the application's work that have started in this transaction and are not done. */
     final Set<WorkCall> started = new HashSet<>();
 
     private final UniEmitter<? super Void> outcome;
@@ -64,7 +67,10 @@ final class RunTransaction {
         progressNanos = System.nanoTime();
     }
 
-    /** Returns true if the work, and not a broker, has kept the transaction waiting for too long. */
+    /**
+     * Returns true if the transaction has waited too long for the application's work. Waiting for a broker does not
+     * count.
+     */
     boolean isStalled() {
         return admission.isSealed && writesInFlight == 0 && System.nanoTime() - progressNanos > pace.stallNanos();
     }

@@ -112,7 +112,10 @@ public final class Steering {
         stale.clear();
     }
 
-    /** Reads the next portion. No seek has made it stale, and the previous portion has been delivered or dropped. */
+    /**
+     * Reads the next records, and then clears the partitions that a seek has marked as stale, because all older records
+     * are gone by then.
+     */
     <T> Future<T> fresh(Supplier<Future<T>> next) {
         return next.get().onSuccess(portion -> stale.clear());
     }

@@ -35,10 +35,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Processes records exactly once, in one transaction after the other. It runs only on the user's context.
+ * Processes records exactly once, in one transaction after the other. It runs only on the subscriber's context.
  *
- * <p>Calls of the work outlive transactions. A transaction commits the finished tasks of each {@link Backlog}, as soon as no other task has
- * written to it. After an abort, the next transaction writes the outputs of each {@link WorkCall} again, in the order of its lane.
+ * <p>A call of the application's work may last longer than a transaction. A transaction commits the finished tasks of
+ * each {@link Backlog}, as soon as it contains no writes of unfinished tasks. After an abort, the next transaction
+ * writes the outputs of each {@link WorkCall} again, in the same order for each key or partition.
  */
 final class TransactedRun<L, W> {
 
@@ -46,7 +47,7 @@ final class TransactedRun<L, W> {
     private static final Duration TICK = Duration.ofMillis(50);
     private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
 
-    /** A busy run stops reading when its backlogs hold this many bytes. */
+    /** Reading pauses when the uncommitted records of all partitions have this many bytes, unless the run is idle. */
     private static final long MAX_BYTES = 32 << 20;
 
     private final Plan<?, ?> plan;
@@ -70,10 +71,10 @@ final class TransactedRun<L, W> {
     private @Nullable RunTransaction transaction;
     private long transactions;
 
-    /** True from the request for a transaction until the next one may be requested. */
+    /** True from the request for a transaction until that transaction, and any pause after it, has ended. */
     private boolean isBusy;
 
-    /** True if a new transaction may find work. The first one ends a transaction that a killed program has left open. */
+    /** True if a new transaction should be started. It is initially true, because the first transaction aborts any that a killed instance has left open. */
     private boolean needsTransaction = true;
 
     private boolean wasAborted;
@@ -191,7 +192,7 @@ final class TransactedRun<L, W> {
         return transaction != null && transaction.isOpen() ? transaction : null;
     }
 
-    /** Starts ready tasks. Returns true if it has yielded to other tasks of the event loop. */
+    /** Starts the tasks that are ready. Returns true if it stopped early, to let the event loop run other work. */
     private boolean startTasks(RunTransaction open, int maxRunning) {
         long turnEnd = System.nanoTime() + ProcessingRun.TURN_NANOS;
         List<Backlog> withoutSlot = new ArrayList<>();
@@ -264,7 +265,8 @@ final class TransactedRun<L, W> {
             }
         }
         if (open != null && open.isOpen()) {
-            // After an abort, calls that wait for an earlier task may hold all slots. That task then gets an extra one.
+            // Avoid a deadlock after an abort: calls that wait for an earlier task may use up the parallelism, so start
+            // one task beyond the limit.
             if (running.size() >= plan.parallelism()
                     && running.stream().allMatch(call -> !call.isAttached && call.isSending())) {
                 isAdvancing = true;
@@ -272,7 +274,8 @@ final class TransactedRun<L, W> {
                 isAdvancing = false;
             }
             open.sealIfFull();
-            // An abort would restart chained work that is only slow, again and again.
+            // Do not abort if the running work chains its sends. An abort restarts such work, so a slow call would
+            // never finish.
             boolean mayAbort = !hasChainedSends || running.stream().noneMatch(WorkCall::hasWritten);
             if (open.admission.isSealed && !tryCommit(open) && open.isStalled() && mayAbort) {
                 open.abort();
@@ -284,7 +287,7 @@ final class TransactedRun<L, W> {
     private void stop() {
         running.forEach(WorkCall::cancel);
         if (transaction != null) {
-            transaction.abort(); // a commit that has started still needs its backlogs
+            transaction.abort(); // Keep the backlogs, because a commit that has already started needs them
         } else {
             List.copyOf(backlogs.values()).forEach(this::drop);
         }
@@ -322,7 +325,7 @@ final class TransactedRun<L, W> {
         wake(call.task.backlog);
     }
 
-    /** Writes a call's outputs to the open transaction. A running call writes only if it waits, because a write delays the commit. */
+    /** Writes a call's output records to the open transaction. The outputs of a running call are held back unless it waits for a send, because the transaction could not commit before that call returns. */
     private void write(WorkCall call) {
         RunTransaction open = openTransaction();
         if (open == null || !call.isAttached || !call.hasReturned() && !call.isSending()) {
@@ -348,7 +351,7 @@ final class TransactedRun<L, W> {
             RunTransaction open, WorkCall call, WorkCall.Output output, AsyncResult<RecordMetadata> result) {
         open.writeEnded();
         if (!open.isOpen()) {
-            return; // the next transaction writes it again
+            return; // the next transaction writes the output again
         }
         if (result.succeeded()) {
             call.acknowledged(output, result.result());
@@ -496,7 +499,8 @@ final class TransactedRun<L, W> {
         long now = System.nanoTime();
         List<WorkCall> timedOut = new ArrayList<>();
         for (Backlog backlog : backlogs.values()) {
-            // If a task is called again, so are the later ones of its lane: they may depend on its effects.
+            // If a task's work is repeated, repeat the later tasks of the same key or partition too, because they may
+            // depend on its effects.
             Set<Object> repeatedLanes = new HashSet<>();
             for (Task task : backlog.requeue()) {
                 WorkCall call = task.call;

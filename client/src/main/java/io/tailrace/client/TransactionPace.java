@@ -4,7 +4,9 @@ package io.tailrace.client;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** The time limits of a {@link TransactedRun}, and how far its work may run ahead of a busy key. Pure. */
+/**
+ * The time limits of a {@link TransactedRun}'s transactions, and the number of tasks that may queue for one key. Pure.
+ */
 final class TransactionPace {
 
     private static final long MAX_FILL_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -29,12 +31,18 @@ final class TransactionPace {
         return Math.min(MAX_FILL_NANOS, timeoutNanos / 8);
     }
 
-    /** Returns how long a transaction that cannot commit may be without progress. It is then aborted, for the sake of other partitions. */
+    /**
+     * Returns how long a transaction may wait for unfinished work without progress. It is then aborted, so that the
+     * other partitions can commit.
+     */
     long stallNanos() {
         return Math.min(timeoutNanos / 2, Math.max(MIN_STALL_NANOS, 2 * slowestCallNanos));
     }
 
-    /** Returns how many tasks may wait in one lane. A transaction has to finish them all if a later task has written to it. */
+    /**
+     * Returns how many tasks may queue for one key or partition. The limit keeps transactions short, because one cannot
+     * commit before all tasks that precede its last write are done.
+     */
     int laneDepth() {
         return laneDepth;
     }
@@ -43,7 +51,10 @@ final class TransactionPace {
         slowestCallNanos = Math.max(slowestCallNanos, nanos);
     }
 
-    /** Halves the lane depth after a long transaction, and doubles it after a short one that it has limited. */
+    /**
+     * Adjusts how many tasks may queue for one key: halves the number after a long transaction, and doubles it after a
+     * short one that has reached the limit.
+     */
     void transactionEnded(long nanos, boolean hasHitLaneDepth) {
         long target = Math.min(timeoutNanos / 2, Math.max(2 * fillNanos(), 3 * slowestCallNanos));
         if (nanos > target) {

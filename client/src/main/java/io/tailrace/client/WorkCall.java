@@ -20,8 +20,9 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of the user's work in a {@link TransactedRun}. It keeps the records that the work sends, so that a later transaction can write
- * them again after an abort. The methods of {@link OpenTransaction.Target} are safe from any thread; all others run on the user's context.
+ * One call of the application's work in a {@link TransactedRun}. It keeps the records that the work sends, so that a
+ * later transaction can write them again after an abort. The methods of {@link OpenTransaction.Target} are safe from
+ * any thread; all others run on the subscriber's context.
  */
 final class WorkCall implements OpenTransaction.Target {
 
@@ -31,7 +32,7 @@ final class WorkCall implements OpenTransaction.Target {
         final Function<Transaction, Future<RecordMetadata>> write;
         final int sizeBytes;
 
-        /** Completes the user's {@code send}; null after that. */
+        /** Completes the application's {@code send} of this output; null once that has happened. */
         private @Nullable BiConsumer<@Nullable RecordMetadata, @Nullable Throwable> sender;
 
         private boolean isAnswered;
@@ -48,14 +49,20 @@ final class WorkCall implements OpenTransaction.Target {
 
     final Backlog.Task task;
 
-    /** True if the call has its place in its lane, so that it may write. An abort detaches all calls. */
+    /**
+     * True if this call may write to the open transaction, because the earlier tasks of its key or partition have done
+     * so. An abort resets this.
+     */
     boolean isAttached;
 
     private final RecordWork<?, ?> records;
     private final Consumer<WorkCall> onOutput;
     private final List<Output> outputs = new ArrayList<>(1);
 
-    /** Counts sends on the sender's thread, because the work may return before a send has reached the user's context. */
+    /**
+     * The number of sends, counted on the sending thread, because the work may return before a send has reached the
+     * subscriber's context. It is -1 once the call is complete.
+     */
     private final AtomicInteger submitted = new AtomicInteger();
 
     private final long startNanos = System.nanoTime();
@@ -78,7 +85,7 @@ final class WorkCall implements OpenTransaction.Target {
         this.onOutput = onOutput;
     }
 
-    /** Returns work that {@link #cancel} ends. */
+    /** Wraps the work so that {@link #cancel} stops it. */
     Uni<?> cancellable(Uni<?> work) {
         return Uni.createFrom().<Void>emitter(emitter -> {
             result = emitter;
@@ -113,7 +120,10 @@ final class WorkCall implements OpenTransaction.Target {
         return hasReturned;
     }
 
-    /** Makes this the result of a failure rule: a dead letter, or nothing for a skipped record. */
+    /**
+     * Completes this call on behalf of a failure rule. Its only output is the dead letter, or nothing if the record is
+     * skipped.
+     */
     void giveUp(@Nullable Outgoing letter) {
         if (letter != null) {
             submitted.incrementAndGet();
@@ -145,7 +155,7 @@ final class WorkCall implements OpenTransaction.Target {
 
     @Override
     public void addOffsets(Consumer<TransactedOffsets> add) {
-        // Other members' offsets may be invalid after an abort, so they are never added again.
+        // Such offsets are never replayed in a later transaction, because they may be invalid after an abort.
         submit(
                 new Output(
                         txn -> {
@@ -213,7 +223,10 @@ final class WorkCall implements OpenTransaction.Target {
         return responded < outputs.size();
     }
 
-    /** Returns true if the work has sent a record after it got the offset of another, which the later record may contain. */
+    /**
+     * Returns true if the work has waited for one send before it made another. The later record may then contain the
+     * earlier one's offset.
+     */
     boolean isChained() {
         return isChained;
     }

@@ -20,7 +20,7 @@ import org.apache.kafka.common.TopicPartition;
 /** Fetches the end offsets of the streams' partitions, and computes their lag. It runs only on the client's context. */
 public final class HealthCheck {
 
-    /** Short enough for a readiness probe. */
+    /** The time limit of the check, which is short enough for a readiness probe. */
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     private static final Future<Long> UNKNOWN = Future.failedFuture("not asked");

@@ -191,7 +191,10 @@ public final class TopicRequests {
 
     // Settings
 
-    /** Returns a connection to a broker that has the settings. Only a node itself has its own settings. */
+    /**
+     * Returns a connection to a broker that can serve these settings: the node itself for a node's settings, otherwise
+     * any.
+     */
     private Future<Connection> connectionFor(byte type, String name) {
         return type == NODE
                 ? brokers.members().compose(known -> brokers.node(Integer.parseInt(name), Connections.ASK))

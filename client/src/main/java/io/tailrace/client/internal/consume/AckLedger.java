@@ -30,7 +30,7 @@ public final class AckLedger {
     /** The number of records that the application has received and not acknowledged. */
     private int inProgress;
 
-    /** The number of acknowledged records behind the first unacknowledged one. */
+    /** The number of acknowledged records after the first unacknowledged one. */
     private int ahead;
 
     private boolean isDelivering = true;
@@ -251,7 +251,7 @@ public final class AckLedger {
         return next;
     }
 
-    /** Suspends or resumes regular commits. They must not run while a transaction commits the partition's offset. */
+    /** Suspends periodic commits while a transaction commits this partition's offset, or resumes them. */
     public synchronized void isInTransaction(boolean now) {
         isInTransaction = now;
     }
@@ -266,8 +266,8 @@ public final class AckLedger {
     }
 
     /**
-     * Returns true once for each record that has blocked later, acknowledged records for this long. Call it about once
-     * a second.
+     * Returns true if an unacknowledged record has kept later, acknowledged ones from being committed for
+     * {@code thresholdMs}. It returns true only once for each record. Call it about once a second.
      */
     synchronized boolean isStuck(long nowMs, long thresholdMs) {
         if (count == 0 || offsets[first] != oldest) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies an asynchronous decoder to the records of another decoder.
  *
- * @param part the part that the step replaces, for error messages
+ * @param part whether the decoder replaces the key or the value, for error messages
  */
 public record AsyncRecords<A, B, K, V>(
         Bridge bridge,

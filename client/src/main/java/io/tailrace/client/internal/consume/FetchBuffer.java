@@ -32,12 +32,12 @@ public final class FetchBuffer {
 
     private record Response(int node, Deque<Part> parts) {}
 
-    /** The node id of a response that holds only a resumed partition. */
+    /** The placeholder node id under which the buffered records of a resumed partition are queued again. */
     private static final int NONE = -1;
 
     private final Deque<Response> responses = new ArrayDeque<>();
 
-    /** The records of paused partitions. */
+    /** The buffered records of paused partitions. */
     private final Map<TopicPartition, Part> parked = new HashMap<>();
 
     private final Set<Integer> nodes = new HashSet<>();

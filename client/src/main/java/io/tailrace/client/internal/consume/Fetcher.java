@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Fetcher {
 
-    /** The source of the partitions. */
+    /** Who chooses the partitions to fetch. */
     public enum Owner {
         /** The application chose them, so a missing one is an error. */
         USER,
@@ -299,8 +299,8 @@ public final class Fetcher {
     }
 
     /**
-     * Handles OFFSET_OUT_OF_RANGE. Records that retention has deleted are skipped. An offset beyond the end is the
-     * application's mistake, or the log was truncated.
+     * Handles OFFSET_OUT_OF_RANGE. Records that retention has deleted are skipped. An offset beyond the end means that
+     * the application chose a wrong one, or that the log was truncated.
      */
     private void reposition(PartitionCursor cursor) {
         cursor.isBusy = true;

@@ -117,9 +117,9 @@ public final class GroupCommits {
     }
 
     /**
-     * @param handle the calling member, which must wait for offsets in open transactions. Null returns the last committed
-     *     offsets instead
-     * @param held receives the partitions whose offsets are in an open transaction
+     * @param handle the calling member, whose request must not return offsets that an open transaction may change. If
+     *     null, the last committed offsets are returned regardless
+     * @param held receives the partitions that are left out because an open transaction has offsets for them
      */
     private Future<Map<TopicPartition, Long>> committed(
             Collection<TopicPartition> partitions,

@@ -46,7 +46,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
 
     private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.GroupMember");
 
-    /** The step by which the backoff grows for partitions that cannot be read yet. */
+    /** The increment of the pause between attempts to start assigned partitions that cannot be read yet. */
     private static final long PAUSE_MS = 100;
 
     /** How long a revoked partition waits for the records that the application is processing. */
@@ -68,7 +68,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
     private final PeriodicCommits periodicCommits;
     private final Map<TopicPartition, Owned> owned = new HashMap<>();
 
-    /** The partitions that this member owned when the group removed it. After a long outage their offsets may have expired. */
+    /** The partitions that this member owned when the group removed it. If it gets them back and their committed offsets have expired, it continues where it was. */
     private final Map<TopicPartition, Owned> lostPartitions = new HashMap<>();
 
     private GroupProtocol protocol;
@@ -139,12 +139,10 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
                     deliveries.add(new Delivered(records, owner.ledger()));
                 }
             }
-            // Skips a portion that has only records of revoked partitions.
+            // If all records belonged to revoked partitions, read on, because an empty result would end the stream.
             return deliveries.isEmpty() && !portion.isEmpty() ? next() : Future.succeededFuture(deliveries);
         });
     }
-
-    // Leaving
 
     /** Waits for the records that the application is processing, and then leaves the group. */
     @Override
@@ -171,7 +169,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
         return leaveNow().transform(any -> reader.stopWithVertx(cause));
     }
 
-    /** Leaves right behind the final commit, which brokers handle first because it is on the same connection. */
+    /** Sends the leave request without waiting for the response to the final commit. The broker still handles the commit first, because both use one connection. */
     private Future<?> leaveNow() {
         Future<Void> leaving = leave();
         Future<Void> leaveSent = leaving.isComplete() ? leaving : protocol.leave();
@@ -223,8 +221,6 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
     public @Nullable String unjoinedGroup() {
         return settings.partitions().isEmpty() && protocol.handle().epoch() <= 0 ? settings.group() : null;
     }
-
-    // Events of the group protocol
 
     @Override
     public void joined() {
@@ -293,8 +289,6 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
         return revoke(target).mapEmpty();
     }
 
-    // Reconciliation
-
     /** Moves the owned partitions towards the target assignment. It revokes first, and then starts new ones. */
     private void reconcile() {
         if (isReconciling || isEnding) {
@@ -306,7 +300,8 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
         revoke(assignment)
                 .compose(given -> {
                     if (given) {
-                        protocol.moved(true); // other members wait for these partitions
+                        // Report the revocation at once, because other members wait for these partitions.
+                        protocol.moved(true);
                     }
                     return startAssigned(assignment);
                 })
@@ -329,7 +324,9 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
                 });
     }
 
-    /** Logs why assigned partitions cannot be read yet, which would be invisible otherwise. */
+    /**
+     * Logs why assigned partitions cannot be read yet. Otherwise the stream would be silent without a visible cause.
+     */
     private void logDelayedPartitions(Map<TopicPartition, Uuid> assignment, @Nullable Throwable why) {
         Set<TopicPartition> late = new HashSet<>(assignment.keySet());
         late.removeAll(owned.keySet());
@@ -393,7 +390,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
         });
     }
 
-    /** Without a committed offset, continues where this member was. Only a topic id shows that the log is still the same. */
+    /** Creates the state of a newly assigned partition. If the group has no offset for it and this member owned it before, it continues at its old position, provided that the topic id is unchanged. */
     private Owned own(TopicPartition partition, Uuid topic, GroupCommits.Position start) {
         Owned before = lostPartitions.remove(partition);
         if (!start.isCommitted() && before != null && before.topic().equals(topic) && !topic.equals(Uuid.ZERO_UUID)) {
@@ -425,8 +422,6 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
         }
         notifyListener();
     }
-
-    // Pausing and seeking
 
     @Override
     public Set<TopicPartition> partitions() {
@@ -485,8 +480,6 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
         });
     }
 
-    // Commits
-
     /** Commits at once, and completes when all offsets before {@code end} are committed. Thread-safe. */
     public Uni<Void> commit(TopicPartition partition, AckLedger ledger, long end) {
         return bridge.uni(() -> brokers.withRetries(() -> periodicCommits.commitNow(partition, ledger, end))
@@ -516,7 +509,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
         return settings.group();
     }
 
-    /** Moves the ledgers past transaction markers and aborted records, so that a group without work has no lag. */
+    /** Returns the ledgers, after moving their commit positions past transaction markers and aborted records. Otherwise a group that has read everything would show a lag. */
     private Map<TopicPartition, AckLedger> advancedLedgers() {
         owned.forEach((partition, mine) -> mine.ledger().skipTo(reader.position(partition)));
         return ledgers(owned);

@@ -65,8 +65,8 @@ public interface GroupProtocol {
     Future<Void> leave();
 
     /**
-     * A group that has expired during an outage has lost this member too, which joins again. For a member that is joining, the same error
-     * means that the group is of another type.
+     * Translates GROUP_ID_NOT_FOUND to UNKNOWN_MEMBER_ID if the member had joined: its group has expired, and it must
+     * join again. For a new member the error stays, because it means that the group is of another type.
      */
     static Errors memberError(Errors error, int memberEpoch) {
         return error == Errors.GROUP_ID_NOT_FOUND && memberEpoch > 0 ? Errors.UNKNOWN_MEMBER_ID : error;

@@ -189,9 +189,8 @@ final class HeartbeatProtocol implements GroupProtocol {
             if (named.failed()
                     ? member.shouldRetry(named.cause())
                     : named.result().size() < assigned.size()) {
-                vertx.setTimer(
-                        LONG_PAUSE_MS,
-                        due -> name(assigned)); // a topic was deleted, or the metadata does not have it yet
+                // Retry, because a topic was deleted or the metadata does not have it yet.
+                vertx.setTimer(LONG_PAUSE_MS, due -> name(assigned));
             }
         });
     }

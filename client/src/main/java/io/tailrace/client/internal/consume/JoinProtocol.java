@@ -69,10 +69,10 @@ final class JoinProtocol implements GroupProtocol {
     private String memberId = "";
     private int generation = NONE;
 
-    /** The topics of all members and their partition counts, on which an assignment was based. */
+    /** The subscribed topics and their partition counts at the time of an assignment. */
     private record AssignmentBasis(Set<String> topics, Map<String, Integer> partitions) {}
 
-    /** The basis of the current assignment; null unless this member is the leader. */
+    /** The topics and partition counts of the current assignment; null unless this member is the group's leader. */
     private @Nullable AssignmentBasis basis;
 
     /**

@@ -36,7 +36,10 @@ final class PeriodicCommits {
     /** The last logged error, so that a repeated error is not logged every second. */
     private String lastRefusal = "";
 
-    /** The follow-up commit for callers that arrive during a commit, which may lack their records. */
+    /**
+     * The promise of the next commit. Callers that arrive during a commit wait for it, because the running commit may
+     * not include their records.
+     */
     private @Nullable Promise<Void> next;
 
     /** @param ledgers supplies the ledgers of the owned partitions */
@@ -101,8 +104,8 @@ final class PeriodicCommits {
     }
 
     /**
-     * Translates the failure of a commit for a lost partition. The result then does not depend on whether the client
-     * has closed since.
+     * Handles a failed commit. If the partition is lost, the result is success if the offset was committed anyway, and
+     * otherwise a {@link CommitFailedException}, even if the client has closed since.
      */
     static Future<Void> late(Throwable failure, TopicPartition partition, AckLedger ledger, long end) {
         if (!ledger.isLost() || failure instanceof CommitFailedException) {

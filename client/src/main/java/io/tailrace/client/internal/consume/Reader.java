@@ -38,7 +38,10 @@ public final class Reader implements Lifecycle.Part, Steerable {
     /** Ordered for fairness: a partition moves to the end when it returns records. */
     private final Map<TopicPartition, PartitionCursor> cursors = new LinkedHashMap<>();
 
-    /** The holders that have paused each partition. A hold outlasts seeks and reassignments. */
+    /**
+     * For each paused partition, the objects that have paused it. A partition stays paused across seeks and
+     * reassignments.
+     */
     private final Map<TopicPartition, Set<Object>> holders = new HashMap<>();
 
     private final FetchBuffer arrived = new FetchBuffer();
@@ -69,7 +72,10 @@ public final class Reader implements Lifecycle.Part, Steerable {
         add(from);
     }
 
-    /** Reads each partition up to its exclusive end offset. An empty portion signals that all have reached it. */
+    /**
+     * Reads each partition up to its exclusive end offset. {@link #next} returns an empty list when all have reached
+     * it.
+     */
     public void add(Map<TopicPartition, Long> from, Map<TopicPartition, Long> ends) {
         isBounded = true;
         from.forEach((partition, offset) -> {
@@ -120,7 +126,7 @@ public final class Reader implements Lifecycle.Part, Steerable {
         return Set.copyOf(cursors.keySet());
     }
 
-    /** Stops delivering the partition until all its holders have released it. */
+    /** Pauses a partition on behalf of {@code holder}. It resumes when all holders have released it. */
     @Override
     public void hold(TopicPartition partition, Object holder) {
         holders.computeIfAbsent(partition, first -> new HashSet<>()).add(holder);

@@ -220,7 +220,7 @@ public final class SharingMember implements Lifecycle.Part {
 
     void arrived(List<SharingSession.Acquired> records) {
         if (!poll.complete(records)) {
-            arrived.add(records); // another broker has already satisfied the demand
+            arrived.add(records); // keep them for the next demand; another broker has met this one
         }
     }
 

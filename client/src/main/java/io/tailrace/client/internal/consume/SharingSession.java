@@ -51,7 +51,10 @@ public final class SharingSession {
     private static final byte RECORD_LIMIT = 1;
     private static final int WAIT_MS = 500;
 
-    /** The fetch wait while the application holds records, because their acknowledgements queue behind the fetch. */
+    /**
+     * The maximum wait of a fetch while the application holds records. It is short, because acknowledgements cannot be
+     * sent while a fetch is in flight.
+     */
     private static final int SHORT_WAIT_MS = 50;
 
     private static final int MAX_RECORDS = 100;
@@ -112,7 +115,10 @@ public final class SharingSession {
     private Map<TopicPartition, Uuid> wanted = Map.of();
     private List<Acknowledgement> acknowledgements = new ArrayList<>();
 
-    /** The number of lost connections. A record's lock ends with the connection on which it was acquired. */
+    /**
+     * The number of connections lost so far, which identifies the current one. A record's lock ends with the connection
+     * on which it was acquired.
+     */
     private int connections;
 
     private int epoch;

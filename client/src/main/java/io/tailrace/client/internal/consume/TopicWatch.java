@@ -45,7 +45,8 @@ final class TopicWatch {
     }
 
     /**
-     * @param wanted receives the topics at once if their names are known, and after each change
+     * @param wanted receives the topic names: at once for a subscription by name, and for a pattern whenever the
+     *     matches change
      * @param failure receives errors that prevent the lookup
      */
     void begin(Consumer<Set<String>> wanted, Consumer<Throwable> failure) {

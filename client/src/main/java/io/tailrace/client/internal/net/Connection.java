@@ -66,7 +66,7 @@ public final class Connection {
     /** The requests that wait for the end of a throttle time. */
     private final Deque<Buffer> held = new ArrayDeque<>();
 
-    /** The number of throttle times that are still running. */
+    /** The number of throttle timers that are running. Requests are held back while it is above 0. */
     private int throttles;
 
     /** The value of {@link #correlationId} at the last call of {@link #isIdle}. */
@@ -114,7 +114,7 @@ public final class Connection {
             FirstContact contact,
             @Nullable Requests metrics) {
         Connection connection = new Connection(vertx, internals, socket, options, broker, contact, metrics);
-        short first = 0; // every broker supports version 0
+        short first = 0; // Use version 0 of ApiVersions, which every broker supports
         return connection
                 .<ApiVersionsResponseData>send(new ApiVersionsRequestData(), first, options.requestTimeout())
                 .map(response -> {

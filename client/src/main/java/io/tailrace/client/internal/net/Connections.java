@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps one connection for each broker and use. A broker responds in the order of the requests, so a waiting fetch
- * would delay everything behind it. It runs only on the client's context.
+ * Keeps one connection for each broker and purpose ({@link Use}). Purposes are separated because a broker responds in
+ * order, so a waiting fetch would delay all later requests. It runs only on the client's context.
  */
 public final class Connections {
 
@@ -125,7 +125,8 @@ public final class Connections {
             return Future.failedFuture(misconfigured);
         }
         if (net == null) {
-            net = vertx.createNetClient(tcp); // created here, because it closes with the context that creates it
+            // Created here on the client's context, because Vert.x closes it with the context that creates it.
+            net = vertx.createNetClient(tcp);
         }
         Future<Connection> connecting = connect(vertx, net, address)
                 .compose(socket -> Connection.ready(

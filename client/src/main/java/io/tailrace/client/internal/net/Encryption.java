@@ -57,7 +57,7 @@ public record Encryption(
         }
     }
 
-    /** A separate class, so that it is loaded only with Vert.x 5. */
+    /** Applies the options that only Vert.x 5 has. It is a separate class, so that Vert.x 4 never loads it. */
     private static final class Rest {
 
         static void apply(ClientSSLOptions from, ClientOptionsBase to) {

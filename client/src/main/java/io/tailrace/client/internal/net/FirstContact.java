@@ -16,16 +16,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class FirstContact {
 
-    /** The time before a failure is reported. It allows attempts with other brokers, and new DNS names to appear. */
+    /**
+     * How long a failure must last before it is reported as a wrong setting. Meanwhile other brokers can be tried, and
+     * new DNS names can appear.
+     */
     private static final long GRACE_MS = 4_000;
 
-    /** How long callers get the failure before the client tries again. */
+    /** How long callers get the reported failure before the client tries to connect again. */
     private static final long REPORT_MS = 2_000;
 
     private boolean isMade;
     private @Nullable KafkaException suspicion;
 
-    /** The broker whose failure is the suspicion. */
+    /** The broker whose failure suggests a wrong setting. */
     private String suspect = "";
 
     private long sinceMs;
@@ -58,7 +61,7 @@ final class FirstContact {
         suspicion = explain(broker, failure);
     }
 
-    /** Returns the error in the settings, or null if there is no suspicion or its grace period is still running. */
+    /** Returns the failure that indicates a wrong setting, once it has lasted for the grace period; otherwise null. */
     @Nullable
     KafkaException verdict(long nowMs) {
         if (suspicion == null || nowMs < sinceMs + GRACE_MS) {

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /** Sends requests to the HTTP ports of nodes, with the client's login and certificates. It runs only on the client's context. */
 public final class Gateway {
 
-    /** A node waits up to 30 seconds for a key index. */
+    /** The timeout for a silent HTTP response. It exceeds the 30 seconds that a node may wait for its key index. */
     private static final long SILENCE_TIMEOUT_MS = 45_000;
 
     private static final int CONNECT_TIMEOUT_MS = 5_000;

@@ -42,7 +42,7 @@ public final class Lifecycle {
             return stop(cause);
         }
 
-        /** Returns the partitions that this part reads. Their lag is unknown, because it needs a request. */
+        /** Returns the partitions that this stream reads. Their lag is not filled in, because that needs a request. */
         default List<Reading> reading() {
             return List.of();
         }
@@ -60,7 +60,7 @@ public final class Lifecycle {
     private final Set<Part> streams = new LinkedHashSet<>();
     private final Set<Part> writers = new LinkedHashSet<>();
 
-    /** Removes the close hooks that {@link #open} has added to another Vert.x. */
+    /** For each stream whose subscriber runs on another Vert.x instance, the task that removes its close hook there. */
     private final Map<Part, Runnable> unhook = new HashMap<>();
 
     private @Nullable Throwable streamsRefused;
@@ -123,7 +123,10 @@ public final class Lifecycle {
         writers.add(writer);
     }
 
-    /** Stops the writer if the client closes before {@code end}, or is closed already. */
+    /**
+     * Registers a writer until {@code end} completes, so that closing the client stops it. If the client is closed
+     * already, the writer is stopped at once.
+     */
     public void writesUntil(Part writer, Future<?> end) {
         isWriting(writer);
         end.onComplete(done -> isIdle(writer));
@@ -137,8 +140,8 @@ public final class Lifecycle {
     }
 
     /**
-     * @param timeout the timeout for running work; zero stops it at once. Members always leave their groups, and get
-     *     extra time for that if it is zero
+     * @param timeout how long running work may take to finish; zero stops it at once. Members leave their groups in any
+     *     case, and get a few seconds for that if the timeout is zero
      */
     public Future<Void> close(Duration timeout) {
         return close(timeout, new IllegalStateException("the client is closed"), Part::stop);

@@ -11,8 +11,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gets a new producer id whenever brokers have lost the sequence, which is enough to write each record once. It runs only on the
- * client's context.
+ * Supplies the producer id for writes outside of transactions. It gets a new id whenever the brokers may have lost the
+ * sequence numbers. It runs only on the client's context.
  */
 public final class Idempotence implements IdentitySource {
 

@@ -9,10 +9,13 @@ import org.jspecify.annotations.Nullable;
 /** Supplies the producer id and epoch of a {@link Writer}. It runs only on the client's context. */
 public interface IdentitySource {
 
-    /** Returns the identity for a partition. Called before its first batch, and again after {@link #renounce}. */
+    /**
+     * Returns the producer id and epoch for a partition. Called before its first batch, and again after
+     * {@link #renounce}.
+     */
     Future<Identity> of(TopicPartition partition);
 
-    /** Discards the identity, because the brokers may have lost its sequence numbers. */
+    /** Discards the producer id and epoch, because the brokers may have lost their sequence numbers. */
     void renounce(Throwable cause);
 
     /** Returns the transactional id, or null for a writer outside of transactions. */

@@ -64,7 +64,7 @@ public final class Outgoing {
         receipt = who;
     }
 
-    /** Removes and returns the receipt. Later calls return null. */
+    /** Removes and returns the callback for this record's outcome. Later calls return null. */
     @Nullable
     Receipt takeReceipt() {
         Receipt mine = receipt;

@@ -60,7 +60,7 @@ public final class PartitionQueue {
         return isIdentified;
     }
 
-    /** Starts at sequence 0 for a new identity, and continues for a known one. */
+    /** Sets the producer id and epoch. The sequence restarts at 0 if they have changed. */
     void identify(Identity mine) {
         if (!mine.equals(identity)) {
             identity = mine;
@@ -69,7 +69,10 @@ public final class PartitionQueue {
         isIdentified = true;
     }
 
-    /** Makes the next batch wait for {@link #identify}. */
+    /**
+     * Makes the next batch wait until {@link #identify} is called again, so that the partition is added to the next
+     * transaction first.
+     */
     void identifyAgain() {
         isIdentified = false;
     }
@@ -158,8 +161,8 @@ public final class PartitionQueue {
     }
 
     /**
-     * Removes the current batch when its outcome is unknown or the broker has lost the sequence. Later records use a
-     * new identity.
+     * Removes the current batch when its outcome is unknown or the broker has lost the sequence. Later records need a
+     * new producer id or epoch.
      */
     List<Outgoing> lost() {
         identity = null;

@@ -145,7 +145,10 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
         fail(cause);
     }
 
-    /** The source may be endless, so a closing client waits only for the records that the writer has. */
+    /**
+     * Completes at once. The source may be endless, so a closing client waits only for the records that were already
+     * passed to the writer.
+     */
     @Override
     public Future<Void> finish() {
         return Future.succeededFuture();

@@ -55,7 +55,10 @@ public final class Writer implements Lifecycle.Part {
 
     private static final int PRODUCE_VERSION = 12;
 
-    /** With a higher version, brokers expect the second transaction protocol (KIP-890). */
+    /**
+     * The highest Produce version for transactions. With a higher one, brokers expect the second transaction protocol
+     * (KIP-890), which this client does not use.
+     */
     private static final int TRANSACTIONAL_PRODUCE_VERSION = 11;
 
     private static final short ACKS_ALL = -1;
@@ -65,7 +68,7 @@ public final class Writer implements Lifecycle.Part {
     /** The maximum number of batches to compress in one task. Each may block the client's context for milliseconds. */
     private static final int COMPRESSED_PER_TURN = 4;
 
-    /** The senders have cancelled, so none of them sees this exception. */
+    /** The shared failure of cancelled records. No sender sees it, because each has cancelled its subscription. */
     private static final CancellationException CANCELLED = new CancellationException("the send was cancelled");
 
     /** The maximum size of a request with several batches. Some brokers reject requests above one megabyte. */
@@ -482,7 +485,7 @@ public final class Writer implements Lifecycle.Part {
         }
     }
 
-    /** Fails a batch whose outcome is unknown. Later records are written with a new identity. */
+    /** Fails a batch whose outcome is unknown. Later records are written with a new producer id or epoch. */
     private void lose(PartitionQueue queue, Throwable cause) {
         identities.renounce(cause);
         fail(queue.lost(), cause);

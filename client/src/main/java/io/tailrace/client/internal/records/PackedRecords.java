@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PackedRecords {
 
-    /** The assumed size when the caller asks for all records. */
+    /** The size by which the result list is preallocated if the caller asks for all records. */
     private static final int LIKELY_BYTES = 256 << 10;
 
     private final TopicPartition partition;
@@ -154,7 +154,7 @@ public final class PackedRecords {
     }
 
     /**
-     * Skips the corrupt batch. Its own end offset is trusted only if no other batch follows.
+     * Skips the corrupt batch. Its header may be corrupt too, so its end offset is used only if no other batch follows.
      *
      * @return false if the offset at which to continue is unknown
      */

@@ -111,7 +111,8 @@ public final class FlatteningMulti<T> extends AbstractMulti<T> {
         }
 
         private void drain() {
-            boolean isLast = isDone; // read before the portion, because the last portion is set before this flag
+            // Read the flag before the iterator, because the last iterator is set before the flag.
+            boolean isLast = isDone;
             Iterator<@Nullable T> items = portion;
             if (items != null && emit(items)) {
                 portion = null;

@@ -184,12 +184,8 @@ final class Vertx4Internals implements VertxInternals {
         }
 
         private void on(String event, @Nullable Object request, long bytes) {
-            call(
-                    TYPE,
-                    metrics,
-                    event,
-                    new Class<?>[] {Object.class},
-                    request); // a metrics library implements only one of the two overloads
+            // Call the overloads without and with the size, because each metrics library implements only one.
+            call(TYPE, metrics, event, new Class<?>[] {Object.class}, request);
             call(TYPE, metrics, event, new Class<?>[] {Object.class, long.class}, request, bytes);
         }
 

@@ -95,7 +95,7 @@ final class Vertx5Internals implements VertxInternals {
         return vertx.tracer();
     }
 
-    @SuppressWarnings("unchecked") // callers pass back the object that the metrics have returned
+    @SuppressWarnings("unchecked") // callers pass back the request object that sent() has returned
     private record Measured<M>(ClientMetrics<M, ?, ?> metrics) implements Requests {
 
         private Measured {
@@ -106,7 +106,8 @@ final class Vertx5Internals implements VertxInternals {
         public @Nullable Object sent(String api, int bytes) {
             M request = metrics.init();
             metrics.requestBegin(request, api, null);
-            metrics.requestEnd(request); // a metrics library implements only one of the two overloads
+            // Call requestEnd without and with the size, because each metrics library implements only one.
+            metrics.requestEnd(request);
             metrics.requestEnd(request, bytes);
             return request;
         }

@@ -21,12 +21,12 @@ import org.apache.kafka.common.TopicPartition;
  */
 public final class TransactedOffsets {
 
-    /** A partition of a member, with its ledger. */
+    /** A partition that a group member owns, with the ledger of its acknowledgements. */
     private record Source(GroupMember member, TopicPartition partition, AckLedger ledger) {}
 
     private record Noted(Source source, long offset) {}
 
-    /** Offsets that belong to no member of this client. */
+    /** Offsets that the application has added with {@code sendOffsets}, for a consumer outside this client's groups. */
     private record Foreign(ConsumerGroupMetadata group, Map<TopicPartition, Long> offsets) {}
 
     private final Queue<Noted> noted = new ConcurrentLinkedQueue<>();

@@ -54,7 +54,10 @@ public final class TransactionSession implements IdentitySource {
     private static final int DESCRIBE_VERSION = 0;
     private static final Set<String> ABORTED_STATES = Set.of("PrepareAbort", "CompleteAbort");
 
-    /** A rival that has aborted this producer's transaction repeats its InitProducerId within this time. */
+    /**
+     * The time within which another producer with the same transactional id repeats its InitProducerId, after that
+     * request has aborted this producer's transaction.
+     */
     private static final Duration RIVAL_RETRY = Duration.ofMillis(1_500);
 
     private static final Identity NO_IDENTITY = new Identity(-1, (short) -1);
@@ -69,7 +72,7 @@ public final class TransactionSession implements IdentitySource {
     private @Nullable ProducerFencedException fenced;
     private @Nullable Throwable lost;
 
-    /** True if the coordinator may have a transaction of the last identity that this producer has not ended. */
+    /** True if the coordinator may still have a transaction of this producer that the producer has not ended. */
     private boolean mayBeOpen;
 
     /** The partitions that are part of the open transaction, or are being added. */
@@ -98,8 +101,8 @@ public final class TransactionSession implements IdentitySource {
     }
 
     /**
-     * Returns the identity for the next transaction. Getting a new one aborts any transaction that was left open with
-     * this id.
+     * Returns the producer id and epoch for the next transaction. Getting new ones aborts any transaction that was left
+     * open with this transactional id.
      */
     Future<Identity> ready() {
         if (identity == null || identity.failed()) {
@@ -113,7 +116,8 @@ public final class TransactionSession implements IdentitySource {
             return Future.failedFuture(fenced);
         }
         Identity known = isShared && last != null ? last : NO_IDENTITY;
-        // Some brokers cannot check whether this producer is still the newest.
+        // Send the last producer id and epoch, so that the broker rejects this producer if a newer one has started.
+        // Brokers that do not support this get a request without them.
         return begin(known)
                 .recover(failure -> failure instanceof UnsupportedVersionException
                         ? begin(NO_IDENTITY)
@@ -128,9 +132,10 @@ public final class TransactionSession implements IdentitySource {
     }
 
     /**
-     * Brokers raise the epoch when they abort an expired transaction, and then reject the producer as if it had a rival. The coordinator's
-     * state shows the difference: after an expiry it has the next epoch and an aborted transaction, while a rival has a later epoch or
-     * another state. The new request names that epoch, so it fails if a rival starts meanwhile.
+     * Gets a new epoch after a broker has rejected the known one, unless another producer has taken over the
+     * transactional id. A broker that aborts an expired transaction raises the epoch too, and rejects the producer in
+     * the same way. So this checks the coordinator's state: an expiry leaves exactly the next epoch, and an aborted
+     * transaction. The new request names that epoch, so it fails if another producer starts meanwhile.
      */
     private Future<InitProducerIdResponseData> resumeAfterExpiry(Identity known) {
         Identity next = new Identity(known.producerId(), (short) (known.epoch() + 1));
@@ -168,8 +173,8 @@ public final class TransactionSession implements IdentitySource {
     }
 
     /**
-     * Translates a broker's rejection of a transaction. It does not show whether the transaction has expired or a rival has started, so
-     * the failure is abortable until the abort finds a rival.
+     * Converts a broker's rejection of the producer's epoch to an abortable failure. The rejection does not show
+     * whether the transaction has expired or another producer has taken over; the following abort finds that out.
      */
     Throwable abortable(Throwable failure) {
         if (fenced == null && (isStale(failure) || failure instanceof InvalidTxnStateException)) {
@@ -179,7 +184,10 @@ public final class TransactionSession implements IdentitySource {
         return failure;
     }
 
-    /** Returns the failure to report after an abort. */
+    /**
+     * Returns the failure to report after an abort: the original one, or the fencing error if the abort has revealed a
+     * newer producer.
+     */
     Throwable afterAbort(Throwable failure) {
         return fenced != null && (failure instanceof TransactionAbortableException || isStale(failure))
                 ? fenced
@@ -261,7 +269,7 @@ public final class TransactionSession implements IdentitySource {
         return found;
     }
 
-    /** Adds the group to the transaction, and returns the identity with which to commit its offsets. */
+    /** Adds the group to the transaction, and returns the producer id and epoch with which to commit its offsets. */
     Future<Identity> addOffsets(String group) {
         hasOffsets = true;
         return ready().compose(mine -> this.<AddOffsetsToTxnResponseData>ask(
@@ -275,7 +283,7 @@ public final class TransactionSession implements IdentitySource {
                 .map(done -> mine));
     }
 
-    /** Commits offsets that belong to no member of this client. */
+    /** Commits the offsets of a consumer outside this client, as a part of the transaction. */
     Future<Void> commitOffsets(ConsumerGroupMetadata group, Map<TopicPartition, Long> offsets) {
         MemberHandle handle = group.memberId().isEmpty()
                 ? MemberHandle.NONE
@@ -331,7 +339,8 @@ public final class TransactionSession implements IdentitySource {
             identity = null; // the next transaction gets a new epoch
             return Future.succeededFuture();
         }
-        // Kafka fences a producer that restarts with its old identity, unless its transaction has ended before.
+        // With a fixed transactional id, end the transaction before asking for the new epoch. Otherwise Kafka would
+        // fence this producer.
         identity = isShared ? end(false).transform(ended -> begin()) : begin();
         return identity.mapEmpty();
     }

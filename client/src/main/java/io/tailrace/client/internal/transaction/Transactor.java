@@ -105,7 +105,10 @@ public final class Transactor implements Lifecycle.Part {
 
     private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.Transactor");
 
-    /** How long an abort waits for the coordinator, which otherwise expires the transaction later. */
+    /**
+     * How long an abort waits for the coordinator. If that does not respond, it aborts the transaction itself at the
+     * transaction timeout.
+     */
     private static final Duration ABORT_TIMEOUT = Duration.ofSeconds(5);
 
     private final Vertx vertx;
@@ -190,7 +193,10 @@ public final class Transactor implements Lifecycle.Part {
                 .onComplete(done -> over(txn));
     }
 
-    /** Aborts the transaction, and fails with the cause, or with a {@code ProducerFencedException} if the abort finds a rival. */
+    /**
+     * Aborts the transaction, and fails with the cause, or with a {@code ProducerFencedException} if the abort reveals
+     * a newer producer with the same transactional id.
+     */
     <T> Future<T> fail(Transaction txn, Throwable cause) {
         return abort(txn, cause).compose(aborted -> Future.failedFuture(session.afterAbort(cause)));
     }
