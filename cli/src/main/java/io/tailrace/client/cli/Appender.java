@@ -43,7 +43,10 @@ final class Appender {
     private final Map<Integer, Integer> sequences = new HashMap<>();
     private final Map<Integer, List<SimpleRecord>> batches = new TreeMap<>();
 
-    /** The batch size of each partition whose batch was too large. It must not change while a batch is in flight. */
+    /**
+     * The reduced number of records per batch, for each partition that has rejected a batch as too large. It must not
+     * change while a batch is in flight.
+     */
     private final Map<Integer, Integer> maxBatchRecords = new HashMap<>();
 
     private int bytes;

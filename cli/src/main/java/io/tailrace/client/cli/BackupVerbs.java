@@ -29,7 +29,10 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** {@code tailrace backup status} and {@code tailrace restore topic}. The restore of a whole cluster is a command of the nodes. */
+/**
+ * {@code tailrace backup status} and {@code tailrace restore topic}. Restoring a whole cluster is a separate command,
+ * which runs on each node's machine.
+ */
 final class BackupVerbs {
 
     private static final long LOOK_NS = 250_000_000;
@@ -100,7 +103,10 @@ final class BackupVerbs {
         return rows;
     }
 
-    /** Earlier releases would ignore new arguments, and take commands for topics. */
+    /**
+     * Throws if the cluster runs a release without backup verification. Such a release would ignore the newer
+     * arguments, and treat a command's name as a topic to restore.
+     */
     private static void requireVerifyingRelease(Cluster cluster) {
         if (!requireBackup(rows(cluster)).containsKey(BackupProtocol.VERIFIED_MS)) {
             throw new CommandException("this needs a later release; upgrade all nodes first");
@@ -205,7 +211,7 @@ final class BackupVerbs {
         return rows;
     }
 
-    /** Returns the node's report. */
+    /** Sends a backup command or a topic restore to the cluster, and returns its report. */
     private static String send(Cluster cluster, String name, Map<String, String> arguments, boolean dryRun) {
         AlterConfigsResource resource = new AlterConfigsResource()
                 .setResourceType(BackupProtocol.RESOURCE_TYPE)
@@ -269,7 +275,9 @@ final class BackupVerbs {
         }
     }
 
-    /** The cluster goes on by itself if this command is ended. */
+    /**
+     * Waits until the topic is restored, and prints the progress. The restore continues if this command is interrupted.
+     */
     private static void awaitRecords(TypedCommand call, Cluster cluster, String topic) {
         String shown = "";
         String problem;

@@ -29,9 +29,11 @@ import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses and runs the commands of {@code tailrace}, except the node's own and the bench, which need logging and an orderly exit.
+ * Parses and runs the commands of {@code tailrace}, except those that run a node or the benchmark, because these need
+ * logging and an orderly exit.
  *
- * @param elsewhere those other commands, with their descriptions; hidden commands have none
+ * @param elsewhere the commands that this class does not run, with their descriptions for the help; hidden commands
+ *     have none
  * @param version the version of Tailrace
  */
 public record CommandLine(
@@ -51,7 +53,10 @@ public record CommandLine(
     public static final int FAILED = 1;
     public static final int MISUSED = 2;
 
-    /** The subjects, in the order in which a new user needs them. Their verbs are created on demand, as most commands need only one subject. */
+    /**
+     * The first words of all commands, in the order in which a new user needs them. Their subcommands are created on
+     * demand, because most runs need only one.
+     */
     private static final List<String> SUBJECTS = List.of(
             "topics",
             "produce",
@@ -71,7 +76,10 @@ public record CommandLine(
             "completion",
             "demo");
 
-    /** Returns the verbs of a subject. It also accepts the subject's name in other tools. */
+    /**
+     * Returns the commands that begin with this word. It also accepts the word's spelling in other tools, such as
+     * {@code topic}.
+     */
     private static List<Verb> verbs(String subject) {
         return switch (subject) {
             case "topics", "topic" ->
@@ -192,7 +200,10 @@ public record CommandLine(
         return completed;
     }
 
-    /** Returns the verbs that this class runs. A subject of {@link #elsewhere} has some only if its second word names one. */
+    /**
+     * Returns the commands that begin with the first typed word, or none if that command runs {@link #elsewhere}. If
+     * the second word names a subcommand of this class, it runs here in any case.
+     */
     private List<Verb> ours(List<String> words) {
         List<Verb> verbs = verbs(words.get(0));
         boolean isNamed = words.size() > 1

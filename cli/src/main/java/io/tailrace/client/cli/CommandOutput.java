@@ -27,7 +27,10 @@ final class CommandOutput {
         return 0;
     }
 
-    /** Prints what was done. Users of profiles have several clusters, so for them it names the cluster too. */
+    /**
+     * Prints a message about the completed action. If a profile is in use, it also names the cluster, because the user
+     * probably has several.
+     */
     static int say(TypedCommand call, String done) {
         Optional<String> cluster =
                 Profiles.chosen(call).map(profile -> Server.of(call).addresses());

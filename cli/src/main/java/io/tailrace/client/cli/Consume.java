@@ -80,7 +80,10 @@ final class Consume {
         return 0;
     }
 
-    /** Moves a template from {@code -f} to {@code --format}. No position contains a percent sign. */
+    /**
+     * Treats a value of {@code -f} as {@code --format} if it contains a percent sign, as in kcat, and otherwise as
+     * {@code --from}.
+     */
     private static TypedCommand withTemplates(TypedCommand call) {
         Map<String, List<String>> options = new HashMap<>(call.options());
         options.remove("--from");
@@ -104,7 +107,7 @@ final class Consume {
                     return;
                 }
                 awaitTopic(call, cluster, printer);
-                // All records of a new topic count as new.
+                // The topic was created while the command waited, so read it from the beginning.
                 from = Offsets.isNumber(from) ? from : "earliest";
             }
             print(call, new TopicReader(cluster, () -> partitions(call, cluster), from, toEnd), printer);

@@ -26,7 +26,7 @@ final class Demo {
             List.of(DemoRecords.ORDERS, DemoRecords.PAGE_VIEWS, DemoRecords.SENSORS, DemoRecords.LOGS);
     private static final Duration BETWEEN_RECORDS = Duration.ofMillis(25);
 
-    /** Long enough for this group to fall behind the page views. */
+    /** The processing time of the demo's slow consumer group, which is long enough for it to build up lag. */
     private static final Duration SLOW_WORK = Duration.ofMillis(100);
 
     private Demo() {}

@@ -117,7 +117,10 @@ final class Get {
         return json == null ? null : json.toString().getBytes(UTF_8);
     }
 
-    /** Producers can put a key in any partition. As on the node, the newest of the partitions' last records wins. */
+    /**
+     * Scans all partitions for a key, because producers can put it in any. If several have it, the record with the
+     * latest timestamp wins, as in the node's key index.
+     */
     private static Optional<ConsumerRecord<byte[], byte[]>> scan(Cluster cluster, String topic, byte[] key) {
         TopicReader reader =
                 new TopicReader(cluster, () -> GroupChanges.partitions(cluster, List.of(topic)), "earliest", true);

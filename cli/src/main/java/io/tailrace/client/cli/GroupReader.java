@@ -24,8 +24,8 @@ final class GroupReader {
                 .drop()
                 .select()
                 .where(tick -> !printer.flush());
-        // On this thread, because a full pipe must not block an event loop. The stream ends after the last record is
-        // handled.
+        // Print on this thread, because a full pipe must not block an event loop. The stream ends only after the last
+        // record is printed.
         try (ReactiveClient connected = ReactiveClient.connect(server);
                 Stream<Delivery<byte[], byte[]>> stream = connected
                         .client()

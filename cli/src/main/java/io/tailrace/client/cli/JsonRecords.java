@@ -88,7 +88,8 @@ final class JsonRecords {
 
     private SimpleRecord record(JsonObject object, int line) {
         for (String field : object.fieldNames()) {
-            // The user probably meant the whole object as the value, which would be lost silently.
+            // Reject unknown fields. The user probably meant the whole object as the value, and its data would be
+            // dropped silently.
             if (!FIELDS.contains(field)) {
                 throw new IllegalArgumentException("line " + line + " is not a record: \"" + field
                         + "\" is not a record field (to write lines as they are, leave out --json)"

@@ -33,10 +33,11 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code tailrace mirror back}: produces the records that were committed here after the switch to the source, and moves the groups' offsets with them.
+ * {@code tailrace mirror back}: undoes a migration. It produces the records that were written here after the switch to
+ * the source cluster, and moves the groups' offsets there too.
  *
- * <p>It keeps no state. It compares what both sides have after the switch, so a second run continues the first. In doubt it repeats a record, and never skips
- * one.
+ * <p>It keeps no state. It compares both clusters' records after the switch, so a second run continues the first. If in
+ * doubt, it writes a record twice rather than skip it.
  */
 final class MirrorBack {
     private final Cluster here;
@@ -46,7 +47,7 @@ final class MirrorBack {
 
     private final List<String> leftBehind = new ArrayList<>();
 
-    /** The topics in which the source has records of its own. */
+    /** The topics in which the source has received records after the switch that this cluster lacks. */
     private final Set<String> writtenAtSource = new HashSet<>();
 
     private List<ReturningGroup> groups = List.of();
@@ -55,8 +56,9 @@ final class MirrorBack {
      * The outcome of a run.
      *
      * @param table a row for each partition
-     * @param sourceEnds the sum of the source's end offsets, for each topic whose records there are all here too
-     * @param leftBehind a sentence about each thing that the source did not get
+     * @param sourceEnds the sum of the source's end offsets, for each topic in which the source has no record that this
+     *     cluster lacks
+     * @param leftBehind a message for each piece of data that was not copied to the source
      */
     record Result(Table table, Map<String, Long> sourceEnds, List<String> leftBehind) {}
 
@@ -66,7 +68,10 @@ final class MirrorBack {
         this.isDryRun = isDryRun;
     }
 
-    /** @param otherCopies the mirrored topics that stay; null if the user has named the topics, and so expects no others to go back */
+    /**
+     * @param otherCopies the mirrored topics that are not copied back; null if the user has named the topics, in which
+     *     case no other topic is reported as left behind
+     */
     Result run(List<String> topics, @Nullable Set<String> otherCopies) {
         if (Objects.equals(
                 here.topics(List.of()).clusterId(), source.topics(List.of()).clusterId())) {
@@ -102,7 +107,9 @@ final class MirrorBack {
         return new Result(table, sums, leftBehind);
     }
 
-    /** A group that the source rejects does not keep the others from going back. */
+    /**
+     * Commits a group's offsets at the source. A failure is only reported, so that the other groups are still moved.
+     */
     private void commit(ReturningGroup group) {
         try {
             Retry.with(() -> {
@@ -114,7 +121,9 @@ final class MirrorBack {
         }
     }
 
-    /** Names the topics that were created in this cluster and have records. */
+    /**
+     * Reports the topics that were created in this cluster and have records, because they are not copied to the source.
+     */
     private void findOwnTopics(List<String> topics, Set<String> otherCopies) {
         Set<String> returned = Set.copyOf(topics);
         List<TopicPartition> partitions = here.topics(null).topics().stream()
@@ -155,7 +164,7 @@ final class MirrorBack {
         return ends;
     }
 
-    /** Returns the number of records that the source lacked. */
+    /** Copies a partition's new records to the source, and returns their number. */
     private long copy(TopicPartition partition, long start, long end, long sourceEnd) {
         long switchedAt = Math.min(sourceEnd, Retry.with(() -> switchOffset(partition)));
         if (start > sourceEnd) {
@@ -164,7 +173,7 @@ final class MirrorBack {
         }
         Records ours = new Records(TopicReader.between(here, partition, switchedAt, end));
         Records theirs = new Records(TopicReader.between(source, partition, switchedAt, sourceEnd));
-        // The groups that are past the switch, by their offset here.
+        // The groups that have read beyond the offset of the switch, by their offset in this cluster.
         TreeMap<Long, List<Map<TopicPartition, Long>>> waiting = new TreeMap<>();
         groups.stream()
                 .map(ReturningGroup::offsets)
@@ -218,7 +227,10 @@ final class MirrorBack {
         waiting.clear();
     }
 
-    /** Where the source's epochs end in the log here; 0 for a partition that was created after the switch. */
+    /**
+     * Returns the offset at which a partition was switched to this cluster, which is where the source's leader epochs
+     * end in its log. Returns 0 for a partition that was created later.
+     */
     private long switchOffset(TopicPartition partition) {
         MetadataResponsePartition ours = described(here, partition);
         if (ours.leaderEpoch() < MirrorProtocol.EPOCHS_TO_SPARE) {
@@ -252,13 +264,16 @@ final class MirrorBack {
         return found;
     }
 
-    /** The records of one side after the switch. */
+    /** Iterates over the records that one cluster has in a partition after the switch. */
     private static final class Records {
         private final TopicReader reader;
         private final Queue<ConsumerRecord<byte[], byte[]>> fetched = new ArrayDeque<>();
         private boolean isAtEnd;
 
-        /** Records that the other side does not have, as those of a forgotten producer. No group has read them, so none may pass the first. */
+        /**
+         * The number of records that were skipped because the other cluster lacks them, such as those of a producer
+         * that was never moved. No group has read them, so no group's offset may be set beyond the first.
+         */
         long skipped;
 
         long firstSkipped = Long.MAX_VALUE;

@@ -37,7 +37,10 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** {@code tailrace mirror}: moves from another cluster to this one, with the same offsets. The nodes copy; these commands start and end that. */
+/**
+ * {@code tailrace mirror}: migrates from another cluster to this one, and keeps the offsets. The nodes do the copying;
+ * these commands control it.
+ */
 final class MirrorVerbs {
     private static final String PASSWORD = "TAILRACE_SOURCE_PASSWORD";
     private static final String SWITCHED = "switched";
@@ -147,7 +150,10 @@ final class MirrorVerbs {
         return 0;
     }
 
-    /** Tells the mirror which of the source's records came from here. The records are safe without it, and earlier releases reject it. */
+    /**
+     * Sends the source's new end offsets to the mirror, so that it does not report the records that were copied back as
+     * missing here. A failure loses no data; earlier releases reject this request.
+     */
     private static void reportReturn(TypedCommand call, Map<String, Long> sourceEnds) {
         Map<String, String> arguments = new TreeMap<>();
         sourceEnds.forEach((topic, end) -> arguments.put(MirrorProtocol.TOPIC + topic, Long.toString(end)));
@@ -228,7 +234,7 @@ final class MirrorVerbs {
         return CommandOutput.say(call, send(call, name, arguments));
     }
 
-    /** Returns the report of a command. */
+    /** Sends a mirror command to the cluster, and returns its report. */
     private static String send(TypedCommand call, String name, Map<String, String> arguments) {
         AlterConfigsResource resource = new AlterConfigsResource()
                 .setResourceType(MirrorProtocol.RESOURCE_TYPE)
@@ -271,7 +277,7 @@ final class MirrorVerbs {
         return 0;
     }
 
-    /** Prints the status. Returns false if a topic is not being copied, or if a note is a problem. */
+    /** Prints the mirror's status. Returns false if a topic is not being copied, or if the mirror reports a problem. */
     private static boolean show(TypedCommand call, boolean namesSource) {
         boolean isHealthy = true;
         String source = null;

@@ -14,10 +14,10 @@ import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 
-/** Measures what is left to copy from nodes that are emptied, and estimates how long it takes. */
+/** Measures how much data is left to move off the nodes that are being drained, and estimates how long that takes. */
 final class MovedBytes {
 
-    /** A look asks each node for the sizes of all its logs. */
+    /** The minimum time between two measurements, because each asks every node for the sizes of all its logs. */
     private static final long PAUSE_NS = TimeUnit.SECONDS.toNanos(5);
 
     private static final long MIB = 1 << 20;
@@ -33,7 +33,7 @@ final class MovedBytes {
         this.leaving = leaving;
     }
 
-    /** What is left, in words; empty if the last look was a moment ago. */
+    /** Measures and describes the remaining data. Returns empty if the last measurement is too recent. */
     Optional<String> look() {
         long nowNanos = System.nanoTime();
         if (beganBytes >= 0 && nowNanos - lookedNanos < PAUSE_NS) {
@@ -71,7 +71,10 @@ final class MovedBytes {
         return left;
     }
 
-    /** Of one partition: its size for each replica that has to move, without what the new ones have already. */
+    /**
+     * Returns the bytes left to copy for one partition: its size times the replicas that must move, minus what the new
+     * replicas already have.
+     */
     private long left(
             TopicPartition name,
             MetadataResponsePartition partition,

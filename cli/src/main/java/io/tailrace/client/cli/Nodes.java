@@ -18,7 +18,7 @@ import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClust
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 
-/** {@code tailrace nodes}: which there are, and what they do. */
+/** {@code tailrace nodes}: lists the nodes with their leaders and replicas. */
 final class Nodes {
 
     private Nodes() {}
@@ -77,7 +77,7 @@ final class Nodes {
                 .toList();
     }
 
-    /** All nodes of the cluster, also those that are down; none if the broker is too old to list these. */
+    /** Returns all registered nodes, including those that are down; none if the broker is too old to list these. */
     private static List<DescribeClusterBroker> registered(Cluster cluster) {
         try {
             return List.copyOf(cluster.any(

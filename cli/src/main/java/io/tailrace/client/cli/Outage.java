@@ -18,7 +18,10 @@ final class Outage {
         lastAnswerNs = System.nanoTime();
     }
 
-    /** Returns after a pause if a retry may succeed; throws {@code error} if not, or if no broker has answered for too long. */
+    /**
+     * Handles a failed request: pauses and returns if a retry may succeed. Throws {@code error} if it is permanent, or
+     * if no broker has responded for too long.
+     */
     void pause(CommandException error) {
         boolean isRetriable = error.isPassing() || error.getCause() instanceof IOException;
         if (!isRetriable || lastAnswerNs == Long.MIN_VALUE || System.nanoTime() - lastAnswerNs > TIMEOUT_NS) {

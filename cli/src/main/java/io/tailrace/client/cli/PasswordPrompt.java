@@ -27,8 +27,8 @@ final class PasswordPrompt {
 
     /** Returns empty if there is no terminal. */
     static Optional<String> ask(String prompt) {
-        // The launcher sets the property if errors go to a terminal. Java has no console while input or output is a
-        // pipe.
+        // The launcher sets this property if stderr is a terminal. System.console() cannot be used, because it is null
+        // while stdin or stdout is a pipe.
         if (Boolean.getBoolean("tailrace.terminal")) {
             return fromTerminal(prompt);
         }

@@ -81,8 +81,8 @@ final class Produce {
         String topic = call.word(0);
         try (InputStream in = new SendingInput(open());
                 Cluster cluster = Server.cluster(call)) {
-            // Connect before reading input, so that the user does not type in vain. JSON can be invalid, so parse one
-            // record before creating a topic.
+            // Connect before reading input, so that the user does not type in vain. Parse the first JSON record before
+            // creating a topic, so that invalid input creates none.
             boolean isThere = Topics.exists(cluster, topic);
             Source read = call.has("--json") ? new JsonRecords(in, key, headers)::next : lines(in);
             boolean encodes = RecordEncoder.isRequested(call);

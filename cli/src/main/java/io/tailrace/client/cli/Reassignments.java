@@ -26,7 +26,7 @@ import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData.OngoingPartitionReassignment;
 import org.jspecify.annotations.Nullable;
 
-/** {@code tailrace reassignments}: partitions on their way from node to node. */
+/** {@code tailrace reassignments}: lists, starts and cancels moves of partitions between nodes. */
 final class Reassignments {
 
     private static final int TIMEOUT_MS = 20_000;
@@ -79,7 +79,7 @@ final class Reassignments {
         }
     }
 
-    /** Bytes by partition that are on a node. */
+    /** Returns the size of each partition's replica on a node. */
     private static Map<TopicPartition, Long> sizes(Cluster cluster, int node) {
         Map<TopicPartition, Long> sizes = new HashMap<>();
         cluster.node(node, new DescribeLogDirsRequestData().setTopics(null), new DescribeLogDirsResponseData())
@@ -92,7 +92,10 @@ final class Reassignments {
         return sizes;
     }
 
-    /** What the new replicas have of what the fullest has; nothing if none comes. */
+    /**
+     * Formats a move's progress: the size of the new replicas compared with the largest replica. Returns null if the
+     * move adds no replica.
+     */
     private static @Nullable String copied(
             TopicPartition partition,
             OngoingPartitionReassignment move,
@@ -158,7 +161,10 @@ final class Reassignments {
         }
     }
 
-    /** Returns those of the partitions that move. Asked by name, a controller also lists the moves that it began by itself. */
+    /**
+     * Returns those of the partitions that are being reassigned. It asks for them by name, because only then does the
+     * controller also list the moves that it has started by itself.
+     */
     private static List<TopicPartition> moving(Cluster cluster, Collection<TopicPartition> partitions) {
         List<ListPartitionReassignmentsTopics> topics = new ArrayList<>();
         Offsets.byTopic(partitions)

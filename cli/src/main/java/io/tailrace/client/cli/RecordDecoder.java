@@ -19,10 +19,10 @@ import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes keys and values that name a schema. It connects to the registry at the first such record.
+ * Decodes keys and values that have a schema id. It connects to the registry at the first such record.
  *
- * <p>With {@code --decode}, a record that cannot be decoded ends the command. Without it, decoding only adds to the
- * stored bytes, and the record reports the error.
+ * <p>With {@code --decode}, a record that cannot be decoded ends the command. Without it, the stored bytes are printed
+ * anyway, together with the decoded form or the error.
  */
 final class RecordDecoder {
 
@@ -44,7 +44,7 @@ final class RecordDecoder {
         }
     }
 
-    /** @param ownOnly whether the schema counts only if it is a version of the subject */
+    /** @param ownOnly whether to accept the schema only if it is registered under {@code subject} */
     private record Lookup(String subject, int id, @Nullable UUID guid, boolean ownOnly) {}
 
     private final TypedCommand call;
@@ -52,7 +52,10 @@ final class RecordDecoder {
     private final Map<Lookup, Optional<ParsedSchema>> schemas = new LinkedHashMap<>(16, 0.75f, true);
     private @Nullable Registry registry;
 
-    /** The last failure of the registry. Records report it for a while, so that each does not wait for a timeout. */
+    /**
+     * The registry's last failure. For a while it is reported for each record without a new request, so that not every
+     * record waits for a timeout.
+     */
     private @Nullable CommandException outage;
 
     private long outageNs;
@@ -86,7 +89,8 @@ final class RecordDecoder {
         if (guid == null && id <= 0) {
             return null;
         }
-        // A long, a double or a UUID can begin with a zero byte too.
+        // These bytes may only look like a schema id, because a plain long, double or UUID can begin with a zero byte
+        // too.
         boolean mayBePlain = link == null && (stored.length == 8 || stored.length == 16);
         try {
             ParsedSchema schema = schema(new Lookup(record.topic() + "-" + part, id, guid, mayBePlain))
@@ -145,7 +149,7 @@ final class RecordDecoder {
             return registry.find("/schemas/guids/" + lookup.guid()).map(registry::parse);
         }
         String path = "/schemas/ids/" + lookup.id();
-        // The subject selects the context.
+        // Pass the subject, because the registry derives the schema context from it.
         String query = "?subject=" + Registry.segment(lookup.subject()).substring(1);
         Optional<JsonObject> found = registry.find(path + query);
         if (found.isPresent()

@@ -59,7 +59,8 @@ final class RecordEncoder {
     /** @throws IllegalArgumentException if the key or the value does not match its schema */
     SimpleRecord encode(SimpleRecord record) {
         count++;
-        // A copied record may have a schema header, which readers would prefer to the new id.
+        // Remove the schema headers of a record that was copied from elsewhere, because readers would prefer them to
+        // the new schema id.
         Header[] headers = Arrays.stream(record.headers())
                 .filter(header -> keys == null || !header.key().equals(SchemaFrame.KEY_HEADER))
                 .filter(header -> values == null || !header.key().equals(SchemaFrame.VALUE_HEADER))

@@ -121,7 +121,7 @@ final class RecordPrinter {
         object.put("time", Instant.ofEpochMilli(record.timestamp()).toString());
         object.put("key", key);
         object.put("value", value);
-        // Use pairs if header names repeat.
+        // If header names repeat, print the headers as a list of pairs instead of an object.
         object.put("headers", headers.size() == pairs.size() ? headers : pairs);
         return object;
     }

@@ -19,10 +19,11 @@ import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequest
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 
 /**
- * A group whose offsets {@link MirrorBack} takes to the source.
+ * A group whose offsets {@link MirrorBack} copies back to the source cluster.
  *
- * @param offsets at first those of this cluster; each becomes the source's offset when its partition is copied
- * @param metadata of the offsets; Kafka Streams keeps its stream time there
+ * @param offsets initially this cluster's offsets; each is replaced by the source's offset when its partition has been
+ *     copied
+ * @param metadata the metadata of the committed offsets, in which Kafka Streams keeps its stream time
  */
 record ReturningGroup(
         String id, boolean isShare, Map<TopicPartition, Long> offsets, Map<TopicPartition, String> metadata) {

@@ -246,7 +246,7 @@ final class Rules {
         resources.forEach((type, name) -> wanted.forEach(operation -> {
             if (name != null && isPrefix(name)) {
                 filters.add(filter(call, type, withoutStar(name), PatternType.PREFIXED, operation));
-                // Kafka's own tools store such a name as a literal.
+                // Also match a literal name that ends with a star, because Kafka's own tools store it that way.
                 filters.add(filter(call, type, name, PatternType.LITERAL, operation));
             } else {
                 filters.add(filter(call, type, name, pattern, operation));

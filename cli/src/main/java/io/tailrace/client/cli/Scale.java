@@ -28,7 +28,10 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterC
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 
-/** {@code tailrace scale}: empties nodes that are about to be removed, and gives nodes that stay their share again. */
+/**
+ * {@code tailrace scale}: drains the nodes that are about to be removed, and moves replicas back to nodes whose removal
+ * is cancelled.
+ */
 final class Scale {
 
     private static final String SETTING = "node.scaling";
@@ -38,7 +41,7 @@ final class Scale {
     private static final String PAUSED = "paused";
     private static final long LOOK_NS = 1_000_000_000;
 
-    /** A new controller first hears how large the partitions of all nodes are. */
+    /** How long requests are retried. A new controller needs some time to learn the partition sizes of all nodes. */
     private static final long PATIENCE_MS = 30_000;
 
     private Scale() {}
@@ -60,7 +63,7 @@ final class Scale {
                 new Verb("scale resume", "", "Allows these moves again.", call -> pause(call, false)));
     }
 
-    /** The command that empties nodes by their ids, whichever they are. */
+    /** Returns the command {@code nodes drain}, which moves all replicas off the nodes with the given ids. */
     static Verb drain() {
         return new Verb(
                 "nodes drain",
@@ -94,7 +97,8 @@ final class Scale {
             states.values().removeIf(STATELESS::equals);
             List<Integer> nodes = List.copyOf(states.keySet());
             int staying = (int) Math.min(wanted, nodes.size());
-            // A node that was to leave may have lost replicas already, and receives its share again.
+            // Nodes that were being drained and now stay may have lost replicas, so mark them as joining to get their
+            // share back.
             mark(
                     cluster,
                     nodes.subList(0, staying).stream()
@@ -110,7 +114,10 @@ final class Scale {
         }
     }
 
-    /** Only a node itself describes its settings, so one that is down counts as a node with storage. */
+    /**
+     * Returns the scaling state of each node. Only a node itself can report its state, so one that is down counts as an
+     * ordinary storage node.
+     */
     private static Map<Integer, String> states(Cluster cluster) {
         Map<Integer, String> states = new TreeMap<>();
         cluster.topics(List.of()).brokers().forEach(node -> states.put(node.nodeId(), state(cluster, node.nodeId())));
@@ -118,7 +125,7 @@ final class Scale {
         return states;
     }
 
-    /** How a node takes part in scaling: joining, leaving, lost, without storage, or empty if it keeps what it has. */
+    /** Returns a node's scaling state: joining, leaving, lost or stateless, or an empty string for an ordinary node. */
     private static String state(Cluster cluster, int node) {
         DescribeConfigsRequestData request = new DescribeConfigsRequestData()
                 .setResources(List.of(new DescribeConfigsRequestData.DescribeConfigsResource()
@@ -149,7 +156,10 @@ final class Scale {
                 (leaving.size() == 1 ? "Node " : "Nodes ") + list(leaving) + " can be removed: no data is left there.");
     }
 
-    /** Returns true if the nodes have no replica and no vote; otherwise prints the progress now and then. */
+    /**
+     * Returns true if the nodes have no replica and no vote in the metadata log. Otherwise it prints the progress from
+     * time to time.
+     */
     private static boolean areEmpty(
             TypedCommand call, Cluster cluster, Set<Integer> leaving, long all, MovedBytes bytes) {
         long left = replicas(cluster, leaving);

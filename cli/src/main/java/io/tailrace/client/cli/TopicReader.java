@@ -39,7 +39,10 @@ final class TopicReader {
     private static final int WAIT_MS = 500;
     private static final long PAUSE_MS = 200;
 
-    /** Longer than an election. A partition that stays leaderless this long has no eligible replica. */
+    /**
+     * How long a partition may be leaderless before this is reported. It is longer than an election, so such a
+     * partition has no eligible replica.
+     */
     private static final long ELECTION_MS = 3_000;
 
     /** The interval between checks for new partitions. */
@@ -153,7 +156,8 @@ final class TopicReader {
         missingNs = 0;
         boolean isFirst = refreshedNs == 0;
         List<TopicPartition> waiting = new ArrayList<>(all);
-        // Fully read partitions are only in `ends`.
+        // Skip the partitions that already have a position, and those that were read to their end, which remain only in
+        // `ends`.
         waiting.removeAll(next.keySet());
         waiting.removeAll(ends.keySet());
         Map<TopicPartition, Long> starts = new HashMap<>(Offsets.named(cluster, waiting, from, Map.of()));
@@ -177,13 +181,17 @@ final class TopicReader {
         refreshedNs = nowNs;
         isStale = false;
         if (isFirst && Offsets.isLatest(from)) {
-            // Partitions that are discovered later must start at this time, not at their end.
+            // Replace "latest" by the current time, so that partitions that are discovered later lose no records
+            // written since now.
             from = Long.toString(System.currentTimeMillis());
         }
         return true;
     }
 
-    /** Rejects a start offset beyond the end. It may be a timestamp in seconds, which would be awaited forever. */
+    /**
+     * Rejects a start offset beyond the end of all partitions. The user may have meant a timestamp in seconds, and the
+     * command would wait forever.
+     */
     private void checkOffsetExists(Map<TopicPartition, Long> starts) {
         if (from.matches("\\d{1,11}")
                 && !starts.isEmpty()

@@ -11,7 +11,7 @@ public final class Lines {
 
     private static final int BUFFER_BYTES = 64 << 10;
 
-    /** Above the record size that brokers accept, but small enough for the heap. */
+    /** The maximum length of a line. It exceeds the record size that brokers accept, and still fits into the heap. */
     private static final int MAX_LINE_BYTES = 64 << 20;
 
     private final InputStream in;

@@ -11,7 +11,7 @@ public final class Help {
 
     private Help() {}
 
-    /** Returns the help of one command. A subject's default command also lists its subcommands. */
+    /** Returns the help of one command. A command of one word, such as {@code topics}, also lists its subcommands. */
     public static String of(Verb verb, List<Verb> verbs, List<Option> common) {
         StringBuilder text = new StringBuilder();
         text.append("Usage: tailrace ").append(verb.name());

@@ -32,7 +32,7 @@ public final class Parser {
     private final List<Option> common;
     private final boolean hasAliases;
 
-    /** @param verbs the commands of one subject */
+    /** @param verbs the commands that share one first word, such as {@code topics} */
     public Parser(List<Verb> verbs, List<Option> common) {
         this(verbs, common, true);
     }
@@ -43,12 +43,15 @@ public final class Parser {
         this.hasAliases = hasAliases;
     }
 
-    /** Returns a parser that rejects the verbs of other tools, so that {@code stop list} stops nothing. */
+    /**
+     * Returns a parser that rejects the subcommand names of other tools. Otherwise {@code stop list} would be accepted
+     * as {@code stop}.
+     */
     public static Parser withoutAliases(List<Verb> verbs, List<Option> common) {
         return new Parser(verbs, common, false);
     }
 
-    /** Returns the words that are not options. The first is the subject. */
+    /** Returns the words that are not options. The first one selects the command. */
     public static List<String> words(List<String> typed, List<Option> common) {
         return OptionReader.lenient(common).read(typed).words();
     }

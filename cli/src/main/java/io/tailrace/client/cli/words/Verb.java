@@ -38,7 +38,7 @@ public record Verb(String name, String takes, String about, List<Option> options
         return space < 0 ? "" : name.substring(space + 1);
     }
 
-    /** Returns the option that other tools use for the first argument, such as {@code --topic orders}. */
+    /** Returns the option with which other tools pass this command's first argument, such as {@code --topic orders}. */
     Optional<Option> subject() {
         return Stream.of("topic", "group")
                 .filter(name -> words().findFirst()
