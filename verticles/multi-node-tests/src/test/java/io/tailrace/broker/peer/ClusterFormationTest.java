@@ -112,7 +112,7 @@ class ClusterFormationTest {
         Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> lookups.get() >= 3);
         assertThat(first.isComplete()).isFalse();
         Future<Identity> second = node(2, told, 3).identify(Optional.empty(), false); // it knows of the first
-        Future<Identity> third = node(3, told, 5).identify(Optional.empty(), false);
+        Future<Identity> third = node(3, told, 3).identify(Optional.empty(), false);
 
         known.set(3);
 
@@ -194,6 +194,20 @@ class ClusterFormationTest {
         for (Future<Identity> identified : empty) {
             assertThat(await(identified)).isEqualTo(new Identity(Optional.of("the cluster"), false));
         }
+    }
+
+    @Test
+    void aNodeWaitsForTheFoundersThatAnotherCounts() throws Exception {
+        known.set(3);
+        List<PeerAddress> told = List.of(new PeerAddress(NAME, port));
+        Future<Identity> first = node(1, told, 2).identify(Optional.empty(), false);
+        Future<Identity> second = node(2, told, 3).identify(Optional.empty(), false);
+        awaitRounds(12);
+        assertThat(List.of(first, second)).noneMatch(Future::isComplete);
+
+        await(node(3, told, 3).identify(Optional.of("the cluster"), true));
+
+        assertThat(await(first)).isEqualTo(new Identity(Optional.of("the cluster"), false));
     }
 
     @Test

@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * Nodes of another cluster are kept apart ({@link ForeignNodes}): their ids mean other nodes here.
  *
  * <p>Messages are small JSON objects: {@code HELLO {nodeId, address, bus, tls, clusterId, candidate}} is answered by {@code {nodeId, address, bus, tls, clusterId,
- * consent, leaderId}}; {@code JOIN {nodeId, directoryId, address, clusterId, observes}} by an empty object, or by a failure as a text.
+ * consent, founders, leaderId}}; {@code JOIN {nodeId, directoryId, address, clusterId, observes}} by an empty object, or by a failure as a text.
  */
 public final class ClusterFormation {
 
@@ -72,7 +72,7 @@ public final class ClusterFormation {
     public record Identity(Optional<String> clusterId, boolean begins) {}
 
     /** A node's response to a greeting. */
-    private record Reply(Optional<NodeSeat> seat, String clusterId, boolean consents, int leaderId) {}
+    private record Reply(Optional<NodeSeat> seat, String clusterId, boolean consents, int founders, int leaderId) {}
 
     /**
      * The responses to one round of greetings.
@@ -241,7 +241,7 @@ public final class ClusterFormation {
                             seat.nodeId() != self.nodeId() || !reply.clusterId().isEmpty())
                     .ifPresent(seat -> byNode.merge(
                             seat.nodeId(),
-                            new Response(seat.nodeId(), reply.clusterId(), reply.consents()),
+                            new Response(seat.nodeId(), reply.clusterId(), reply.consents(), reply.founders()),
                             (one, other) -> one.consents() || !one.clusterId().isEmpty() ? one : other));
         }
         return List.copyOf(byNode.values());
@@ -265,6 +265,7 @@ public final class ClusterFormation {
                 NodeSeat.of(reply),
                 reply.getString("clusterId", ""),
                 Boolean.TRUE.equals(reply.getBoolean("consent")),
+                Objects.requireNonNullElse(reply.getInteger("founders"), 0),
                 Objects.requireNonNullElse(reply.getInteger("leaderId"), -1));
     }
 
@@ -299,15 +300,14 @@ public final class ClusterFormation {
         if (observes && clusterId.isEmpty()) {
             return Future.succeededFuture(new JsonObject().toBuffer()); // not one of those that could begin a cluster
         }
-        boolean consents = false;
-        if (clusterId.isEmpty() && Boolean.TRUE.equals(hello.getBoolean("candidate"))) {
-            synchronized (vote) {
-                consents = vote.consent(nodeId, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
-            }
+        JsonObject reply = self.toJson();
+        synchronized (vote) {
+            boolean consents = clusterId.isEmpty()
+                    && Boolean.TRUE.equals(hello.getBoolean("candidate"))
+                    && vote.consent(nodeId, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+            reply.put("consent", consents).put("founders", vote.founderCount());
         }
-        return Future.succeededFuture(self.toJson()
-                .put("clusterId", clusterId)
-                .put("consent", consents)
+        return Future.succeededFuture(reply.put("clusterId", clusterId)
                 .put("leaderId", view().leaderId())
                 .toBuffer());
     }

@@ -30,8 +30,9 @@ final class FormationVote {
      *
      * @param clusterId empty if it has no data
      * @param consents whether it consents to this node
+     * @param founders its {@link #founderCount}
      */
-    record Response(int nodeId, String clusterId, boolean consents) {}
+    record Response(int nodeId, String clusterId, boolean consents, int founders) {}
 
     /**
      * The result of one round of greetings.
@@ -73,6 +74,11 @@ final class FormationVote {
         founders = founders.anyMajority();
     }
 
+    /** See {@link Founders#countById}. */
+    int founderCount() {
+        return founders.countById();
+    }
+
     /** Returns true if this node, which has no data, consents that the candidate begins the cluster. */
     boolean consent(int candidate, long nowMs) {
         if (founders.equals(Founders.NONE)) {
@@ -108,19 +114,21 @@ final class FormationVote {
         if (founders.equals(Founders.NONE)) {
             return await("no cluster responds, and cluster.begin.nodes=-1 forbids beginning one");
         }
-        if (!founders.includes(nodeId)) {
-            return await("no cluster responds, and only the node ids up to cluster.begin.nodes=" + founders.maxId()
+        Founders needed = founders.atLeast(
+                round.responses().stream().mapToInt(Response::founders).max().orElse(0));
+        if (!needed.includes(nodeId)) {
+            return await("no cluster responds, and only the node ids up to cluster.begin.nodes=" + needed.maxId()
                     + " begin one. For other ids, list each node in controller.quorum.bootstrap.servers");
         }
         List<Response> others = round.responses().stream()
-                .filter(it -> founders.includes(it.nodeId()))
+                .filter(it -> needed.includes(it.nodeId()))
                 .toList();
         TreeSet<Integer> present = new TreeSet<>(Set.of(nodeId));
         others.forEach(it -> present.add(it.nodeId()));
-        Optional<String> missing = founders.missing(present, round.silent());
+        Optional<String> missing = needed.missing(present, round.silent());
         if (missing.isPresent()) {
             return await(missing.get() + "; all are needed to begin a cluster, because a missing node may have one."
-                    + " To begin with fewer nodes, lower cluster.begin.nodes");
+                    + " To begin with fewer nodes, lower cluster.begin.nodes on all of them");
         }
         if (present.first() < nodeId) {
             return await("node " + present.first() + " begins the cluster");

@@ -55,6 +55,19 @@ record Founders(List<PeerAddress> addresses, int minNodes, int maxId) {
         return new Founders(List.of(), Math.max(addresses.size(), minNodes) / 2 + 1, Integer.MAX_VALUE);
     }
 
+    /** Returns the number of founders if their ids name them, and otherwise 0. */
+    int countById() {
+        return maxId == minNodes ? maxId : 0;
+    }
+
+    /**
+     * Returns at least {@code count} founders, if their ids name them. A node reads its configuration only when it starts, so one
+     * that started later may know of nodes that were added since.
+     */
+    Founders atLeast(int count) {
+        return countById() > 0 && count > maxId ? new Founders(List.of(), count, count) : this;
+    }
+
     boolean includes(int nodeId) {
         return nodeId <= maxId;
     }

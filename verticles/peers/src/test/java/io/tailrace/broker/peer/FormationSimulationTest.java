@@ -14,26 +14,31 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Nodes start, crash and lose their disks at random, while greetings interleave and get lost. A cluster may begin only when no
- * disk of an earlier one is left.
+ * Nodes are added, start, crash, get cut off and lose their disks at random, while greetings interleave and get lost. A cluster
+ * may begin only when no disk of an earlier one is left.
  */
 class FormationSimulationTest {
 
     private static final int SEEDS = 400;
     private static final int STEPS = 3_000;
+    private static final int OUTAGES = 6;
     private static final List<PeerAddress> NAME = List.of(new PeerAddress("nodes", 9192));
 
     /** How the nodes are configured. */
     enum Discovery {
         /** Each node is listed, and has any id. */
         LIST,
-        /** One name, and {@code cluster.begin.nodes} counts all nodes, as the Helm chart has it. */
+        /** One name, and {@code cluster.begin.nodes} counts all nodes. */
         NAME,
-        /** One name. When a cluster has begun, nodes are added, and {@code cluster.begin.nodes} is raised to count them. */
+        /**
+         * One name. Nodes are added at any time, and the last is removed when it has no data. A node that starts counts those
+         * that exist, as a pod of the Helm chart counts the claims; a node that runs keeps its old number.
+         */
         GROWN,
         /** One name. When a cluster has begun, nodes are added, and {@code cluster.begin.nodes} becomes -1. */
         CLOSED,
@@ -49,7 +54,7 @@ class FormationSimulationTest {
     void noClusterBeginsBesideAnother(Discovery discovery) {
         int begunAgain = 0;
         for (int seed = 0; seed < SEEDS; seed++) {
-            Simulation simulation = new Simulation(discovery, seed);
+            Simulation simulation = new Simulation(discovery, seed, 5);
             simulation.runWithFaults();
             simulation.runWithoutFaults();
             begunAgain += simulation.clusters > 1 ? 1 : 0;
@@ -57,6 +62,14 @@ class FormationSimulationTest {
         assertThat(begunAgain)
                 .as("runs that lost every disk and began again")
                 .isBetween(discovery == Discovery.CLOSED ? 0 : 1, discovery == Discovery.CLOSED ? 0 : SEEDS - 1);
+    }
+
+    /** An outdated number matters only after several outages in a certain order, so this takes many short runs. */
+    @Test
+    void noClusterBeginsBesideNodesThatWereAddedBetweenOutages() {
+        for (int seed = 0; seed < 10_000; seed++) {
+            new Simulation(Discovery.GROWN, seed, 2).runWithOutages();
+        }
     }
 
     private static final class Node {
@@ -71,6 +84,9 @@ class FormationSimulationTest {
         /** Null while no process runs. */
         @Nullable
         FormationVote vote;
+
+        /** Nodes that are cut off reach only each other. */
+        boolean isCutOff;
 
         boolean begins;
         boolean candidate;
@@ -91,30 +107,39 @@ class FormationSimulationTest {
         final Random random;
         final List<Node> nodes;
         final int founders;
+
+        /** The nodes that exist are the first ones. */
+        int size;
+
         long nowMs;
         int clusters;
 
-        Simulation(Discovery discovery, int seed) {
+        Simulation(Discovery discovery, int seed, int maxFounders) {
             this.discovery = discovery;
             this.seed = seed;
             this.random = new Random(seed * 7_919L);
-            this.founders = 1 + random.nextInt(5);
-            int size = discovery == Discovery.LIST || discovery == Discovery.NAME
+            this.founders = 1 + random.nextInt(maxFounders);
+            int maxSize = discovery == Discovery.LIST || discovery == Discovery.NAME
                     ? founders
                     : founders + 1 + random.nextInt(4);
-            this.nodes = IntStream.rangeClosed(1, size)
+            this.nodes = IntStream.rangeClosed(1, maxSize)
                     .mapToObj(it -> new Node(discovery == Discovery.LIST ? 100 * it + random.nextInt(100) : it))
                     .toList();
+            this.size = discovery == Discovery.GROWN || discovery == Discovery.CLOSED ? founders : maxSize;
         }
 
         void runWithFaults() {
             for (int step = 0; step < STEPS; step++) {
                 nowMs += random.nextInt(100) == 0 ? random.nextInt(40_000) : random.nextInt(50);
-                Node node = nodes.get(random.nextInt(nodes.size()));
+                Node node = nodes.get(random.nextInt(size));
                 int event = random.nextInt(100);
                 if (event < 2) {
                     node.vote = null;
                     node.stored = event == 0 ? "" : node.stored;
+                } else if (event == 10) {
+                    resize();
+                } else if (event == 11) {
+                    node.isCutOff = random.nextInt(3) == 0;
                 } else if (node.vote != null) {
                     step(node, node.vote, event < 10);
                 } else if (event < 10) {
@@ -123,17 +148,50 @@ class FormationSimulationTest {
             }
         }
 
-        /** All nodes run, and must end up in a cluster. */
-        void runWithoutFaults() {
-            for (int step = 0; step < STEPS && nodes.stream().anyMatch(it -> it.stored.isEmpty()); step++) {
-                nowMs += 100;
+        /** Several nodes fail at once, and the others run long enough for their configuration to become outdated. */
+        void runWithOutages() {
+            for (int outage = 0; outage < OUTAGES; outage++) {
+                resize();
                 for (Node node : nodes) {
-                    if (node.vote != null) {
-                        step(node, node.vote, false);
-                    } else {
-                        start(node);
+                    node.isCutOff = random.nextBoolean();
+                    if (!node.stored.isEmpty() && random.nextBoolean()) {
+                        node.vote = null;
+                        node.stored = "";
                     }
                 }
+                for (int step = 0; step < 16; step++) {
+                    stepAll();
+                }
+            }
+        }
+
+        void stepAll() {
+            nowMs += 100;
+            for (Node node : nodes.subList(0, size)) {
+                if (node.vote != null) {
+                    step(node, node.vote, false);
+                } else {
+                    start(node);
+                }
+            }
+        }
+
+        void resize() {
+            Node last = nodes.get(size - 1);
+            if (discovery == Discovery.GROWN && size > founders && last.stored.isEmpty()) {
+                last.vote = null;
+                size--;
+            } else if (size < nodes.size() && (discovery == Discovery.GROWN || clusters > 0)) {
+                size++;
+            }
+        }
+
+        /** All nodes run, and must end up in a cluster. */
+        void runWithoutFaults() {
+            size = nodes.size();
+            nodes.forEach(it -> it.isCutOff = false);
+            for (int step = 0; step < STEPS && nodes.stream().anyMatch(it -> it.stored.isEmpty()); step++) {
+                stepAll();
             }
             boolean isLostForGood = discovery == Discovery.CLOSED
                     && clusters > 0
@@ -145,12 +203,12 @@ class FormationSimulationTest {
 
         /** A node reads its configuration only when it starts. */
         void start(Node node) {
-            boolean isAddedLater = discovery == Discovery.GROWN || discovery == Discovery.CLOSED;
-            if (isAddedLater && clusters == 0 && node.id > founders) {
-                return;
-            }
             int beginNodes =
-                    !isAddedLater || clusters == 0 ? founders : discovery == Discovery.GROWN ? nodes.size() : -1;
+                    switch (discovery) {
+                        case GROWN -> size;
+                        case CLOSED -> clusters == 0 ? founders : -1;
+                        default -> founders;
+                    };
             Founders configured = discovery == Discovery.LIST
                     ? Founders.of(nodes.stream().map(it -> it.address).toList(), node.address, 0)
                     : Founders.of(NAME, node.address, beginNodes);
@@ -191,12 +249,12 @@ class FormationSimulationTest {
         }
 
         void greet(Node from, Node to, boolean responseLost) {
-            FormationVote vote = to.vote;
+            FormationVote vote = from.isCutOff == to.isCutOff ? to.vote : null;
             boolean consents = vote != null && from.candidate && to.known.isEmpty() && vote.consent(from.id, nowMs);
             if (vote == null || responseLost) {
                 from.silent.add(to.address);
             } else {
-                from.responses.add(new Response(to.id, to.known, consents));
+                from.responses.add(new Response(to.id, to.known, consents, vote.founderCount()));
             }
         }
 

@@ -48,7 +48,20 @@ class FormationVoteTest {
     }
 
     private static Response blank(int node, boolean consents) {
-        return new Response(node, "", consents);
+        return new Response(node, "", consents, 0);
+    }
+
+    @Test
+    void waitsForTheFoundersThatAnotherNodeCounts() {
+        FormationVote vote = new FormationVote(1, Founders.of(NAME, address(1), 2));
+        Response countsThree = new Response(2, "", true, 3);
+
+        assertWaits(verdict(vote, List.of(countsThree), true, 0, 0), "no response from nodes [3]");
+        assertThat(verdict(vote, List.of(countsThree, blank(3, false)), true, 0, 0))
+                .isEqualTo(new Verdict.Candidate());
+        assertThat(verdict(vote, List.of(new Response(2, "", true, 2)), true, 0, 0))
+                .as("node 2 has restarted with a lower number")
+                .isEqualTo(new Verdict.Begin());
     }
 
     @Test
@@ -69,7 +82,7 @@ class FormationVoteTest {
         assertWaits(verdict(1, THREE, -1, 2, 3), "cluster.begin.nodes=-1");
         assertWaits(verdict(vote, List.of(blank(3, true)), true, 0, 0), "cluster.begin.nodes=-1");
         assertThat(vote.consent(1, 0)).isFalse();
-        assertThat(verdict(vote, List.of(new Response(3, "a", false)), false, 0, 0))
+        assertThat(verdict(vote, List.of(new Response(3, "a", false, 0)), false, 0, 0))
                 .isEqualTo(new Verdict.Join("a"));
     }
 
@@ -80,7 +93,7 @@ class FormationVoteTest {
 
     @Test
     void joinsTheClusterThatThereIs() {
-        List<Response> told = List.of(blank(2, true), new Response(3, "c", false));
+        List<Response> told = List.of(blank(2, true), new Response(3, "c", false, 0));
         assertThat(verdict(first, told, true, 0, 0)).isEqualTo(new Verdict.Join("c"));
     }
 
@@ -176,7 +189,7 @@ class FormationVoteTest {
 
     @Test
     void choosesNoneOfTwoClusters() {
-        List<Response> told = List.of(new Response(2, "c", false), new Response(3, "d", false));
+        List<Response> told = List.of(new Response(2, "c", false, 0), new Response(3, "d", false, 0));
         assertThat(verdict(first, told, true, 0, 0)).isInstanceOf(Verdict.Wait.class);
     }
 }
