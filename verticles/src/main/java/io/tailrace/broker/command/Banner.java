@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** The text that a node prints after its start: its addresses, and the commands to try next. */
@@ -23,8 +24,10 @@ final class Banner {
      * Prints the banner.
      *
      * @param ports the bound ports by listener name
+     * @param inContainer whether the node is the first process of a container, whose log is read from outside
      */
-    static void print(BrokerConfig config, Map<String, Integer> ports, PrintStream out) {
+    static void print(BrokerConfig config, Map<String, Integer> ports, boolean inContainer, PrintStream out) {
+        ListenerAddress easiest = easiest(config.listeners().bound());
         StringBuilder text = new StringBuilder();
         text.append("\nTailrace node ")
                 .append(config.node().id())
@@ -34,17 +37,20 @@ final class Banner {
             text.append("  Kafka   ").append(dialled(address, config, ports)).append('\n');
         }
         if (ports.containsKey(Broker.HTTP)) {
+            String host = config.http().host();
+            if (inContainer && ListenerAddress.wildcard(host)) {
+                host = advertised(easiest, config).map(ListenerAddress::host).orElse(host);
+            }
             text.append(config.http().encrypts() ? "  Web     https://" : "  Web     http://")
-                    .append(dialled(config.http().host(), ports.get(Broker.HTTP)))
+                    .append(dialled(host, ports.get(Broker.HTTP)))
                     .append("/\n");
         }
         text.append("  Data    ")
                 .append(config.storage().dirs().stream().map(Path::toString).collect(Collectors.joining(", ")))
                 .append('\n');
-        ListenerAddress easiest = easiest(config.listeners().bound());
         boolean isOpen = !easiest.isEncrypted() && !easiest.asksForPassword();
         String first = dialled(easiest, config, ports) + (isOpen ? "" : " --command-config FILE");
-        text.append("\nTry it:\n")
+        text.append(inContainer ? "\nTry it in this container:\n" : "\nTry it:\n")
                 .append(command("tailrace", ""))
                 .append(" produce greetings --server ")
                 .append(first)
@@ -62,7 +68,7 @@ final class Banner {
                                 : "\n"
                                         + "FILE has a user's security.protocol and sasl.* or ssl.* settings, as for"
                                         + " Kafka's clients.\n")
-                .append("\nCtrl-C stops it.\n");
+                .append(inContainer ? "\nStopping the container stops the node cleanly.\n" : "\nCtrl-C stops it.\n");
         out.println(text);
     }
 
@@ -91,11 +97,15 @@ final class Banner {
 
     /** Returns the advertised address, or else the one that the listener is bound to. */
     private static String dialled(ListenerAddress bound, BrokerConfig config, Map<String, Integer> ports) {
-        return config.listeners().advertised().stream()
-                .filter(advertised -> advertised.name().equals(bound.name()))
-                .findFirst()
+        return advertised(bound, config)
                 .map(advertised -> dialled(advertised.host(), advertised.port()))
                 .orElseGet(() -> dialled(bound.host(), ports.getOrDefault(bound.name(), bound.port())));
+    }
+
+    private static Optional<ListenerAddress> advertised(ListenerAddress bound, BrokerConfig config) {
+        return config.listeners().advertised().stream()
+                .filter(advertised -> advertised.name().equals(bound.name()))
+                .findFirst();
     }
 
     private static String dialled(String host, int port) {

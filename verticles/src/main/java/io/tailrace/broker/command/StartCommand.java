@@ -57,7 +57,7 @@ final class StartCommand {
     static Broker serve(BrokerConfig config) throws InterruptedException {
         Preflight.check(config).forEach(LOG::warn);
         Broker broker = started(Broker.start(config));
-        Banner.print(config, broker.ports(), System.out);
+        Banner.print(config, broker.ports(), ProcessHandle.current().pid() == 1, System.out);
         return broker;
     }
 

@@ -48,11 +48,28 @@ final class BannerTest {
         assertThat(banner(Map.of())).doesNotContain("FILE");
     }
 
+    @Test
+    void namesThePodAndNoKeyInAContainer() {
+        Map<String, String> pod = Map.of(
+                "listeners", "PLAINTEXT://0.0.0.0:9092",
+                "advertised.listeners", "PLAINTEXT://tailrace-0.tailrace:9092",
+                "http.host", "0.0.0.0");
+        assertThat(banner(pod, true))
+                .contains("  Web     http://tailrace-0.tailrace:31080/\n", "Stopping the container")
+                .doesNotContain("localhost", "Ctrl-C");
+        assertThat(banner(pod, false)).contains("http://localhost:31080/", "\nCtrl-C stops it.\n");
+    }
+
     private static String banner(Map<String, String> values) {
+        return banner(values, false);
+    }
+
+    private static String banner(Map<String, String> values, boolean inContainer) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         Banner.print(
                 BrokerConfig.of(values),
                 Map.of("PLAINTEXT", 31092, Broker.HTTP, 31080),
+                inContainer,
                 new PrintStream(out, true, StandardCharsets.UTF_8));
         return out.toString(StandardCharsets.UTF_8);
     }
