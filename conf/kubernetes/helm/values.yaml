@@ -14,7 +14,7 @@ resources:
 
 # Keys of conf/tailrace.properties, such as num.partitions: 6. A value can be a list. The chart sets node.id, cluster.listener
 # and advertised.listeners; its other settings can be replaced here. Your own listeners or listener.security.protocol.map must include
-# what "admin" and "external" need.
+# what "admin" and "external" need. With cluster.begin.nodes, pods do not list the claims, and the chart creates no Role for that.
 config:
   min.insync.replicas: 2
 # Further variables, such as passwords: { name: TAILRACE_SSL_KEY_PASSWORD, valueFrom: { secretKeyRef: { name: tls, key: password } } }

@@ -170,6 +170,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- $listener := include "tailrace.listener" . -}}
 {{- $scheme := ternary "HTTPS" "HTTP" (eq $listener "SSL") -}}
 {{- $pod := .Values.pod | default dict -}}
+{{- $countsClaims := and (eq .part "storage") (include "tailrace.countsClaims" .) -}}
 {{- $_ := set . "isExternal" (and (eq .part "storage") (.Values.external).enabled) -}}
 metadata:
   labels:
@@ -232,20 +233,26 @@ spec:
       command: [sh, -c]
       # The first pod is node 1; stateless nodes begin with 1001. The pod knows its full name before the DNS server does.
       args:
-        - >-
-          export TAILRACE_NODE_ID=$((${POD_NAME##*-} + {{ ternary 1 1001 (eq .part "storage") }}));
-          export TAILRACE_CLUSTER_LISTENER=$(hostname -f):9192;
-          export TAILRACE_ADVERTISED_LISTENERS={{ $listener }}://$(hostname -f):9092{{ if .isExternal }},EXTERNAL://{{ include "tailrace.externalAddress" . }}{{ end }};
+        - |
+          # The first process of a container ignores signals that it does not handle, and Kubernetes sends only one.
+          trap 'exit 143' TERM
+          export TAILRACE_NODE_ID=$((${POD_NAME##*-} + {{ ternary 1 1001 (eq .part "storage") }}))
+          export TAILRACE_CLUSTER_LISTENER=$(hostname -f):9192
+          export TAILRACE_ADVERTISED_LISTENERS={{ $listener }}://$(hostname -f):9092{{ if .isExternal }},EXTERNAL://{{ include "tailrace.externalAddress" . }}{{ end }}
           {{- if (.Values.admin).secret }}
-          password=$(printf %s "${ADMIN_PASSWORD:?}" | sed 's/[\\"]/\\&/g');
-          export TAILRACE_LISTENER_NAME_{{ $listener }}_PLAIN_SASL_JAAS_CONFIG="org.apache.kafka.common.security.plain.PlainLoginModule required user_{{ include "tailrace.admin" . }}=\"$password\";";
+          password=$(printf %s "${ADMIN_PASSWORD:?}" | sed 's/[\\"]/\\&/g')
+          export TAILRACE_LISTENER_NAME_{{ $listener }}_PLAIN_SASL_JAAS_CONFIG="org.apache.kafka.common.security.plain.PlainLoginModule required user_{{ include "tailrace.admin" . }}=\"$password\";"
           {{- end }}
           {{- if (.Values.racks).enabled }}
-          export TAILRACE_BROKER_RACK="$(cat /etc/tailrace-rack/rack)";
+          export TAILRACE_BROKER_RACK="$(cat /etc/tailrace-rack/rack)"
           {{- end }}
+          data=${TAILRACE_LOG_DIRS:-/var/lib/tailrace}
           {{- if and (eq .part "storage") (.Values.backup).restore }}
-          data=${TAILRACE_LOG_DIRS:-/var/lib/tailrace}; [ -e "${data%%,*}/meta.properties" ] ||
-          bin/tailrace restore --backup {{ include "tailrace.word" .Values.backup.restore.name }} --at {{ include "tailrace.word" .Values.backup.restore.at }} --nodes {{ untilStep 1 (int (add1 .Values.replicas)) 1 | join "," }} || exit;
+          [ -e "${data%%,*}/meta.properties" ] ||
+            bin/tailrace restore --backup {{ include "tailrace.word" .Values.backup.restore.name }} --at {{ include "tailrace.word" .Values.backup.restore.at }} --nodes {{ untilStep 1 (int (add1 .Values.replicas)) 1 | join "," }} || exit
+          {{- end }}
+          {{- if $countsClaims }}
+          {{- include "tailrace.countClaims" . | nindent 10 }}
           {{- end }}
           exec bin/tailrace start
       env:
@@ -282,6 +289,9 @@ spec:
         {{- if (.Values.racks).enabled }}
         - { name: tailrace-rack, mountPath: /etc/tailrace-rack, readOnly: true }
         {{- end }}
+        {{- if $countsClaims }}
+        - { name: tailrace-founders, mountPath: /etc/tailrace-api, readOnly: true }
+        {{- end }}
         {{- if (.Values.backup).claim }}
         - { name: tailrace-backup, mountPath: /var/backups/tailrace }
         {{- end }}
@@ -304,6 +314,13 @@ spec:
     {{- if (.Values.racks).enabled }}
     - { name: tailrace-rack, emptyDir: {} }
     - {{ include "tailrace.apiVolume" . | fromYaml | toJson }}
+    {{- end }}
+    {{- if $countsClaims }}
+    # With "items", the pod waits until Kubernetes has filled the Secret.
+    - name: tailrace-founders
+      secret:
+        secretName: {{ include "tailrace.name" . }}-founders
+        items: [{ key: token, path: token }, { key: ca.crt, path: ca.crt }, { key: namespace, path: namespace }]
     {{- end }}
     {{- with (.Values.backup).claim }}
     - { name: tailrace-backup, persistentVolumeClaim: { claimName: {{ quote . }} } }

@@ -1,24 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 {{- $name := include "tailrace.name" . }}
 {{- $stateless := include "tailrace.shorten" (list (printf "%s-stateless" $name) 52) }}
-{{- $founders := int .Values.replicas | default 3 }}
-{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
-{{- $ordinal := trimPrefix (printf "data-%s-" $name) .metadata.name }}
-{{- if and (ne $ordinal .metadata.name) (regexMatch "^[0-9]+$" $ordinal) .spec.volumeName (not .metadata.deletionTimestamp) }}
-{{- $founders = max $founders (add1 (atoi $ordinal)) }}
-{{- end }}
-{{- end }}
-# Every pod is a founder, and so is every removed pod that has left a volume: no second cluster begins while any of them has
-# data. The number is not in the pod template, where a change would restart all pods.
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: {{ $name }}-founders
-  labels: {{- include "tailrace.labels" . | nindent 4 }}
-data:
-  nodes: "{{ $founders }}"
 {{- if include "tailrace.createsAccount" . }}
----
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -11,7 +11,8 @@
 # fit on the others. Give it time: helm upgrade --timeout 2h
 {{ include "tailrace.job" (merge (dict "task" "scale" "hook" "pre-upgrade" "script" $script) $job) }}
 {{- end }}
-{{- if and (ne $drain "never") (int .Values.replicas) }}
+{{- /* Only a cluster reports kinds. Without one nothing rolls back, and "kubectl apply" would run this Job, and fail to update it. */}}
+{{- if and (ne $drain "never") (int .Values.replicas) (.Capabilities.APIVersions.Has "apps/v1/StatefulSet") }}
 ---
 # Helm runs the hooks of the revision that it returns to, so every revision has this one.
 {{ include "tailrace.job" (merge (dict "task" "rollback" "hook" "pre-rollback" "script" $ifNeeded) $job) }}

@@ -40,6 +40,9 @@ class ContainerFilesTest {
 
     private static final String PASSWORD = "a \"b\" \\n $HOME ${c} & d;";
 
+    /** Replaces the command with which a pod calls the Kubernetes API. */
+    private static final String NO_CLAIMS = "timeout() { printf 'HTTP/1.0 200 OK\\n\\n{\"items\":[]}\\n'; }; ";
+
     @TempDir
     Path dir;
 
@@ -326,6 +329,7 @@ class ContainerFilesTest {
                 "sh",
                 "-c",
                 "hostname() { echo $POD_NAME.tailrace" + DOMAIN + "; }; "
+                        + NO_CLAIMS
                         + script.replace("exec bin/tailrace start", "exec env"));
         builder.environment().putAll(given);
         Process run = builder.redirectErrorStream(true)
