@@ -41,7 +41,7 @@ class GroupScheduleTest {
 
     @Test
     void noScheduleStopsDeliveryOrDeliversAfterARevokeOrLosesAnAcknowledgement() {
-        long first = Long.getLong("tailrace.seed", System.nanoTime());
+        long first = Long.getLong("tailrace.seed", 1);
         for (long seed = first; seed < first + SEEDS; seed++) {
             try {
                 Group group = new Group(new Random(seed));

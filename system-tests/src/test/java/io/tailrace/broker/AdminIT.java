@@ -354,7 +354,7 @@ final class AdminIT {
         admin.incrementalAlterConfigs(Map.of(node, List.of(new AlterConfigOp(relogin, AlterConfigOp.OpType.SET))))
                 .all()
                 .get();
-        Awaitility.await().untilAsserted(() -> assertThat(admin.describeConfigs(List.of(node))
+        Eventually.await().untilAsserted(() -> assertThat(admin.describeConfigs(List.of(node))
                         .all()
                         .get()
                         .get(node)

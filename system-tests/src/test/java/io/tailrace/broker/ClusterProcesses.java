@@ -258,13 +258,14 @@ public final class ClusterProcesses implements AutoCloseable {
                         Objects::nonNull);
     }
 
-    /** Waits until it holds, exceptions or not; else fails with what the nodes printed. */
-    public void eventually(ThrowingRunnable holds) {
+    /** Repeats the assertions until they pass, or fails with the nodes' output. */
+    public void eventually(ThrowingRunnable assertions) {
+        eventually(Eventually.TIMEOUT, assertions);
+    }
+
+    public void eventually(Duration timeout, ThrowingRunnable assertions) {
         try {
-            await().atMost(Duration.ofSeconds(120))
-                    .pollInterval(Duration.ofMillis(200))
-                    .ignoreExceptions()
-                    .untilAsserted(holds);
+            Eventually.eventually(timeout, assertions);
         } catch (RuntimeException | AssertionError e) {
             throw new AssertionError(outputs(), e);
         }

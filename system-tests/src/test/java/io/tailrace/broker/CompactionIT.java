@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import static io.tailrace.broker.Eventually.until;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -59,7 +59,7 @@ class CompactionIT {
             create(broker.address(), topic.topic());
             expected = produce(broker.address(), topic, RECORDS);
 
-            awaitUntil(() -> bytes(data.resolve("prices-0")) < 2 << 20);
+            until(() -> bytes(data.resolve("prices-0")) < 2 << 20);
 
             assertNewest(broker.address(), topic, expected);
             assertThat(end(broker.address(), topic)).isEqualTo(RECORDS);
@@ -85,7 +85,7 @@ class CompactionIT {
                 producer.flush();
             }
             // The tombstone goes a while after the pass that could do without it, and with a later pass.
-            awaitUntil(() -> {
+            until(() -> {
                 produce(broker.address(), topic, 1_500);
                 return read(broker.address(), topic).stream()
                         .noneMatch(record -> text(record.key()).equals("gone"));
@@ -111,7 +111,7 @@ class CompactionIT {
                 set(address, topic.topic(), "min.compaction.lag.ms", "3600000");
                 expected.putAll(produce(address, topic, RECORDS / 2));
                 set(address, topic.topic(), "min.compaction.lag.ms", "0");
-                awaitUntil(() -> names(partition).stream().anyMatch(name -> name.endsWith(".log.cleaned")));
+                until(() -> names(partition).stream().anyMatch(name -> name.endsWith(".log.cleaned")));
                 node.close();
                 node = NodeProcess.launch(data, port, slow);
                 assertNewest(address, topic, expected);
@@ -119,7 +119,7 @@ class CompactionIT {
             node.close();
             node = NodeProcess.launch(data, port, EAGER);
             assertNewest(address, topic, expected); // an unused log is not compacted either
-            awaitUntil(() -> bytes(partition) < 2 << 20);
+            until(() -> bytes(partition) < 2 << 20);
             assertNewest(address, topic, expected);
             assertThat(names(partition)).noneMatch(name -> name.endsWith(".cleaned") || name.endsWith(".swap"));
         } finally {
@@ -148,7 +148,7 @@ class CompactionIT {
                     consumer.commitSync(Map.of(topic, new OffsetAndMetadata(i, metadata)));
                 }
             }
-            awaitUntil(() -> bytes(offsets) < 2 << 20);
+            until(() -> bytes(offsets) < 2 << 20);
             assertThat(committed(broker.address(), topic)).isEqualTo(1_200);
         }
         try (BrokerFixture again = BrokerFixture.start(data, settings)) {
@@ -302,18 +302,6 @@ class CompactionIT {
             return files.map(file -> file.getFileName().toString()).toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        }
-    }
-
-    private static void awaitUntil(BooleanSupplier condition) {
-        long deadline = System.nanoTime() + PATIENCE_NS;
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as("it does not come").isLessThan(deadline);
-            try {
-                TimeUnit.MILLISECONDS.sleep(10);
-            } catch (InterruptedException e) {
-                throw new AssertionError(e);
-            }
         }
     }
 }

@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.chaos.History;
+import io.tailrace.broker.chaos.NumberedProducer;
+import io.tailrace.broker.chaos.Operation.Commit;
+import io.tailrace.broker.chaos.Operation.Committed;
+import io.tailrace.broker.chaos.Operation.Mode;
+import io.tailrace.broker.chaos.Operation.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -23,23 +28,19 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.SubscriptionPattern;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.RetriableException;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
- * Stock consumers of either protocol that share a topic, a producer that fills it, and what must hold whatever happens to them: every record
- * that was acknowledged is read, no partition has two readers, and nothing that a commit was acknowledged for is read again.
+ * Stock consumers of either protocol that share a topic, and a producer that fills it. No partition may have two readers,
+ * and the history may have no anomaly.
  */
 final class ConsumerFleet implements AutoCloseable {
 
@@ -58,14 +59,13 @@ final class ConsumerFleet implements AutoCloseable {
     private final String topic;
     private final int partitions;
     private final int classicSessionMs;
-    private final Set<String> seen = ConcurrentHashMap.newKeySet();
-    private final Set<String> sent = ConcurrentHashMap.newKeySet();
+    private final History history = new History();
+    private final NumberedProducer producer;
     private final Map<TopicPartition, Member> owners = new ConcurrentHashMap<>();
     private final Map<TopicPartition, Long> committed = new ConcurrentHashMap<>();
     private final Collection<String> wrongs = new ConcurrentLinkedQueue<>();
     private final List<Member> members = new ArrayList<>();
     private int born;
-    private Filler filler;
 
     /** @param classicSessionMs session timeout of classic members; those of the consumer protocol get theirs from the broker */
     ConsumerFleet(String address, int partitions, int classicSessionMs) throws Exception {
@@ -84,6 +84,8 @@ final class ConsumerFleet implements AutoCloseable {
                     .all()
                     .get(PATIENCE_S, TimeUnit.SECONDS);
         }
+        this.producer =
+                new NumberedProducer(address, Map.of(), NumberedProducer.partitionsOf(topic, partitions), history);
     }
 
     Admin admin() {
@@ -143,14 +145,11 @@ final class ConsumerFleet implements AutoCloseable {
 
     /** Produces until it is stopped. */
     void startProducing() {
-        filler = new Filler();
-        filler.start();
+        producer.start(1_000);
     }
 
-    void stopProducing() throws InterruptedException {
-        filler.stopped = true;
-        filler.join(TimeUnit.SECONDS.toMillis(PATIENCE_S));
-        assertThat(filler.isAlive()).isFalse();
+    void stopProducing() {
+        producer.stop();
     }
 
     /** Each partition has a reader, each member as many partitions as any other or one more, and at least {@code more} further records are read. */
@@ -165,14 +164,17 @@ final class ConsumerFleet implements AutoCloseable {
                     && shares.size() == members.size()
                     && shares.values().stream().allMatch(share -> share >= floor && share <= ceiling);
         });
-        int goal = seen.size() + more;
-        until(when + ": work goes on", () -> seen.size() >= goal);
+        int goal = history.readCount() + more;
+        until(when + ": work goes on", () -> history.readCount() >= goal);
         assertThat(wrongs).as(when).isEmpty();
+        assertThat(history.anomaliesSoFar()).as(when).isEmpty();
     }
 
+    /** Call this after {@link #stopProducing}. */
     void untilAllIsRead(String when) throws InterruptedException {
-        until(when + ": all that was acknowledged is read", () -> seen.containsAll(sent));
+        until(when + ": all that was acknowledged is read", () -> history.unreadCount() == 0);
         assertThat(wrongs).as(when).isEmpty();
+        assertThat(history.anomalies()).as(when).isEmpty();
     }
 
     /** The current partitions of each member. */
@@ -183,36 +185,36 @@ final class ConsumerFleet implements AutoCloseable {
         return shares;
     }
 
-    void until(String what, BooleanSupplier holds) throws InterruptedException {
+    private void until(String what, BooleanSupplier holds) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_S);
         while (!holds.getAsBoolean()) {
             assertThat(wrongs).as(what).isEmpty();
             assertThat(System.nanoTime())
-                    .as("%s; shares %s; read %d of %d", what, shares(), seen.size(), sent.size())
+                    .as("%s; shares %s; read %d", what, shares(), history.readCount())
                     .isLessThan(deadline);
             TimeUnit.MILLISECONDS.sleep(50);
         }
     }
 
-    /** What the broker has must not be behind what it acknowledged. */
+    /** Checks that the stored offsets are not behind the acknowledged commits. */
     void checkCommits() throws Exception {
-        Map<TopicPartition, Long> acknowledged = Map.copyOf(committed);
         try (Admin admin = admin()) {
+            long beganMs = history.nowMs();
             Map<TopicPartition, OffsetAndMetadata> stored = admin.listConsumerGroupOffsets(group)
                     .partitionsToOffsetAndMetadata()
                     .get(PATIENCE_S, TimeUnit.SECONDS);
-            acknowledged.forEach((partition, offset) -> assertThat(stored)
-                    .hasEntrySatisfying(
-                            partition, found -> assertThat(found.offset()).isGreaterThanOrEqualTo(offset)));
+            for (TopicPartition partition : NumberedProducer.partitionsOf(topic, partitions)) {
+                OffsetAndMetadata found = stored.get(partition);
+                history.add(new Committed(group, partition, found == null ? -1 : found.offset(), beganMs));
+            }
         }
+        assertThat(history.anomaliesSoFar()).isEmpty();
     }
 
     @Override
     public void close() {
         try {
-            if (filler != null) {
-                stopProducing();
-            }
+            producer.close();
             leave(members());
         } catch (InterruptedException stop) {
             Thread.currentThread().interrupt();
@@ -220,45 +222,21 @@ final class ConsumerFleet implements AutoCloseable {
         }
     }
 
-    /** Writes numbered records. */
-    private final class Filler extends Thread {
-
-        private volatile boolean stopped;
-
-        @Override
-        public void run() {
-            Map<String, Object> config = Map.of("bootstrap.servers", address, "delivery.timeout.ms", 120_000);
-            try (KafkaProducer<byte[], byte[]> producer =
-                    new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
-                for (int number = 0; !stopped; number++) {
-                    String value = "v" + number;
-                    producer.send(
-                            new ProducerRecord<>(topic, number % partitions, null, value.getBytes(UTF_8)),
-                            (metadata, failure) -> {
-                                if (failure == null) {
-                                    sent.add(value);
-                                }
-                            });
-                    if (number % 20 == 0) {
-                        TimeUnit.MILLISECONDS.sleep(5);
-                    }
-                }
-            } catch (InterruptedException stop) {
-                Thread.currentThread().interrupt();
-            }
-        }
-    }
-
     /** A consumer on a thread of its own, which commits what it has read. */
     final class Member extends Thread implements ConsumerRebalanceListener {
 
-        private final KafkaConsumer<byte[], byte[]> consumer;
+        private final KafkaConsumer<String, String> consumer;
+        private final int id;
         private final boolean byPattern;
+        /** Counts assignments and seeks, after which the position may jump. */
+        private int span;
+
         private volatile boolean ending;
         private volatile boolean leaves = true;
 
         Member(int number, Protocol protocol, boolean byPattern) {
             super("member-" + number);
+            this.id = number;
             this.byPattern = byPattern;
             Map<String, Object> config = new HashMap<>();
             config.put("bootstrap.servers", address);
@@ -272,7 +250,7 @@ final class ConsumerFleet implements AutoCloseable {
                 config.put("heartbeat.interval.ms", 500);
                 config.put("partition.assignment.strategy", CooperativeStickyAssignor.class.getName());
             }
-            this.consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+            this.consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
         }
 
         void end(boolean leave) {
@@ -297,9 +275,8 @@ final class ConsumerFleet implements AutoCloseable {
                 consumer.subscribe(List.of(topic), this);
             }
             while (!ending) {
-                for (ConsumerRecord<byte[], byte[]> record : poll()) {
-                    take(record);
-                }
+                ConsumerRecords<String, String> records = poll();
+                history.addPoll(id, Mode.SUBSCRIBE, span, records);
                 if (!ending) {
                     commit();
                 }
@@ -316,7 +293,7 @@ final class ConsumerFleet implements AutoCloseable {
          * position and advances it later, while the network thread may invalidate it for a new leader epoch. The poll
          * then throws and drops its records, so the member continues from its last commit.
          */
-        private ConsumerRecords<byte[], byte[]> poll() {
+        private ConsumerRecords<String, String> poll() {
             try {
                 return consumer.poll(Duration.ofMillis(200));
             } catch (IllegalStateException e) {
@@ -325,17 +302,9 @@ final class ConsumerFleet implements AutoCloseable {
                 }
                 consumer.assignment()
                         .forEach(partition -> consumer.seek(partition, committed.getOrDefault(partition, 0L)));
+                span++;
                 return ConsumerRecords.empty();
             }
-        }
-
-        private void take(ConsumerRecord<byte[], byte[]> record) {
-            TopicPartition partition = new TopicPartition(record.topic(), record.partition());
-            long done = committed.getOrDefault(partition, 0L);
-            if (record.offset() < done) {
-                wrongs.add(getName() + " reads " + partition + " at " + record.offset() + ", committed is " + done);
-            }
-            seen.add(new String(record.value(), UTF_8));
         }
 
         private void commit() {
@@ -345,7 +314,10 @@ final class ConsumerFleet implements AutoCloseable {
                     offsets.put(partition, new OffsetAndMetadata(consumer.position(partition, Duration.ofSeconds(1))));
                 }
                 consumer.commitSync(offsets, Duration.ofSeconds(5));
-                offsets.forEach((partition, offset) -> committed.merge(partition, offset.offset(), Math::max));
+                offsets.forEach((partition, offset) -> {
+                    committed.merge(partition, offset.offset(), Math::max);
+                    history.add(new Commit(id, group, partition, offset.offset(), history.nowMs(), Outcome.OK));
+                });
             } catch (CommitFailedException | RebalanceInProgressException | RetriableException outcome) {
                 // A rebalance, for which the client wants to be polled, or a node on its way back: the next round tries
                 // again.
@@ -354,6 +326,7 @@ final class ConsumerFleet implements AutoCloseable {
 
         @Override
         public void onPartitionsAssigned(Collection<TopicPartition> assigned) {
+            span++;
             for (TopicPartition partition : assigned) {
                 Member other = owners.put(partition, this);
                 if (other != null && other != this) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import static io.tailrace.broker.Eventually.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.GatewayBinaryIT.In;
@@ -265,11 +266,7 @@ final class GatewayBatchesIT {
                 producer.send(new ProducerRecord<>("prices", 0, bytes(record.key), bytes(record.value)));
             }
         }
-        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(120);
-        while (bytesOf(dir.resolve("prices-0")) > 2 << 20) {
-            assertThat(System.nanoTime()).as("compaction").isLessThan(deadlineNs);
-            TimeUnit.MILLISECONDS.sleep(50);
-        }
+        until(() -> bytesOf(dir.resolve("prices-0")) <= 2 << 20);
         try (Subscriber subscriber = new Subscriber("prices", "earliest", 1_000, 100_000)) {
             List<Rec> got = subscriber.takeUntil(it -> !it.isEmpty() && it.get(it.size() - 1).offset == count - 1);
 

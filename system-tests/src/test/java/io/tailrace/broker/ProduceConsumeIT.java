@@ -178,15 +178,16 @@ class ProduceConsumeIT {
         TopicPartition partition = broker.topic("long-poll", 2);
         try (KafkaProducer<byte[], byte[]> producer = broker.producer();
                 KafkaConsumer<byte[], byte[]> consumer =
-                        broker.consumer(partition, "fetch.max.wait.ms", "25000", "request.timeout.ms", "60000")) {
+                        broker.consumer(partition, "fetch.max.wait.ms", "600000", "request.timeout.ms", "900000")) {
             consumer.assign(List.of(partition, new TopicPartition(partition.topic(), 1)));
-            consumer.poll(Duration.ofMillis(1_000)); // the fetch is at the broker now, and waits
-            long before = System.nanoTime();
+            consumer.assignment().forEach(consumer::position);
+            producer.send(new ProducerRecord<>(partition.topic(), 0, null, bytes("first")));
+            // Before the consumer returns a record, it sends its next fetch, which waits longer than this test.
+            assertThat(BrokerFixture.poll(consumer, 1)).hasSize(1);
             producer.send(new ProducerRecord<>(partition.topic(), 1, null, bytes("now")))
                     .get(30, TimeUnit.SECONDS);
 
             assertThat(BrokerFixture.poll(consumer, 1)).hasSize(1);
-            assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofSeconds(20));
             // Else it waits for the answer to its next fetch.
             consumer.close(CloseOptions.timeout(Duration.ZERO));
         }

@@ -128,6 +128,7 @@ class ReactiveCloseIT {
 
     @Test
     void aTransactionThatHasBegunIsLetToItsEnd() {
+        String topic = fixture.broker().topic(name("late"), 1).topic();
         TailraceClient own = TailraceClient.create(
                 fixture.vertx(), ClientOptions.of(fixture.broker().address()));
         CompletableFuture<Void> begun = new CompletableFuture<>();
@@ -139,7 +140,7 @@ class ReactiveCloseIT {
                             .onItem()
                             .delayIt()
                             .by(Duration.ofMillis(300))
-                            .chain(() -> tx.send(new ProducerRecord<>(WHOLES, "late")));
+                            .chain(() -> tx.send(new ProducerRecord<>(topic, "late")));
                 })
                 .subscribeAsCompletionStage();
         begun.join();

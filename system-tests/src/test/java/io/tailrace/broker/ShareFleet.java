@@ -4,26 +4,27 @@ package io.tailrace.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.broker.chaos.History;
+import io.tailrace.broker.chaos.NumberedProducer;
+import io.tailrace.broker.chaos.Operation.Accepted;
+import io.tailrace.broker.chaos.Operation.Mode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Share consumers that accept all that they get from a topic of one partition, and notice what should not come again. */
+/** Share consumers that accept all that they get from a topic of one partition, and record it in a history. */
 final class ShareFleet implements AutoCloseable {
 
     private static final long PATIENCE_S = 180;
@@ -33,20 +34,17 @@ final class ShareFleet implements AutoCloseable {
     private final String topic;
     private final List<Member> members = new ArrayList<>();
 
-    /** Offsets that a member has received. */
-    private final Set<Long> read = ConcurrentHashMap.newKeySet();
-
-    /** Offsets whose acceptance the broker has confirmed. */
-    private final Set<Long> accepted = ConcurrentHashMap.newKeySet();
-
+    private final History history = new History();
+    private final NumberedProducer producer;
     private final ConcurrentLinkedQueue<String> faults = new ConcurrentLinkedQueue<>();
     private volatile boolean stopped;
-    private int produced;
 
     ShareFleet(String bootstrap, String group, String topic) {
         this.bootstrap = bootstrap;
         this.group = group;
         this.topic = topic;
+        this.producer = new NumberedProducer(
+                bootstrap, Map.of("batch.size", 500), NumberedProducer.partitionsOf(topic, 1), history);
     }
 
     void join(int count) throws Exception {
@@ -59,36 +57,34 @@ final class ShareFleet implements AutoCloseable {
                     .get(PATIENCE_S, TimeUnit.SECONDS);
         }
         for (int i = 0; i < count; i++) {
-            Member member = new Member();
+            Member member = new Member(members.size());
             members.add(member);
             member.start();
         }
     }
 
     void produce(int count) {
-        Map<String, Object> config = Map.of("bootstrap.servers", bootstrap, "batch.size", 500);
-        try (KafkaProducer<String, String> producer =
-                new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
-            for (int i = 0; i < count; i++) {
-                producer.send(new ProducerRecord<>(topic, "v" + produced++));
-            }
-        }
+        producer.send(count);
     }
 
     void untilRead(int count) {
-        await().atMost(Duration.ofSeconds(PATIENCE_S)).until(() -> read.size() >= count);
+        await().atMost(Duration.ofSeconds(PATIENCE_S)).until(() -> history.readCount() >= count);
     }
 
-    /** Nothing that was accepted has come again. */
+    /** Call this when all records have been read. */
     void check() {
-        assertThat(accepted).isNotEmpty();
+        assertThat(history.operations()).hasAtLeastOneElementOfType(Accepted.class);
+        assertThat(history.anomalies()).isEmpty();
         assertThat(faults).isEmpty();
     }
 
     private final class Member extends Thread {
 
-        Member() {
-            super("share-member");
+        private final int id;
+
+        Member(int id) {
+            super("share-member-" + id);
+            this.id = id;
         }
 
         @Override
@@ -116,17 +112,11 @@ final class ShareFleet implements AutoCloseable {
         }
 
         private void work(KafkaShareConsumer<String, String> consumer) {
-            List<Long> offsets = new ArrayList<>();
-            for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(200))) {
-                if (accepted.contains(record.offset())) {
-                    faults.add(record.offset() + " has come again");
-                }
-                read.add(record.offset());
-                consumer.acknowledge(record);
-                offsets.add(record.offset());
-            }
-            if (!offsets.isEmpty() && consumer.commitSync().values().stream().noneMatch(error -> error.isPresent())) {
-                accepted.addAll(offsets);
+            ConsumerRecords<String, String> records = consumer.poll(Duration.ofMillis(200));
+            history.addPoll(id, Mode.SHARE, 0, records);
+            records.forEach(consumer::acknowledge);
+            if (!records.isEmpty() && consumer.commitSync().values().stream().noneMatch(Optional::isPresent)) {
+                records.forEach(it -> history.add(new Accepted(id, new TopicPartition(topic, 0), it.offset())));
             }
         }
     }
@@ -134,6 +124,7 @@ final class ShareFleet implements AutoCloseable {
     @Override
     public void close() {
         stopped = true;
+        producer.close();
         await().atMost(Duration.ofSeconds(PATIENCE_S))
                 .until(() -> members.stream().noneMatch(Thread::isAlive));
     }

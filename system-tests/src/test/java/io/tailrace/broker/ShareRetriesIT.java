@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import static io.tailrace.broker.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,6 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -260,8 +262,16 @@ class ShareRetriesIT {
         node.topic("drops", 1);
         String[] much = {"fetch.min.bytes", "20000", "fetch.max.wait.ms", "300000", "request.timeout.ms", "600000"};
         var consumer = clients.join("collectors", "drops", much);
-        try {
-            assertThat(consumer.poll(Duration.ofSeconds(1))).isEmpty();
+        try (Admin admin = node.admin()) {
+            // The first fetch gives the group its start offset, and then waits.
+            await().pollInSameThread().until(() -> {
+                assertThat(consumer.poll(Duration.ofMillis(100))).isEmpty();
+                return admin.listShareGroupOffsets(Map.of("collectors", new ListShareGroupOffsetsSpec()))
+                                .partitionsToOffsetInfo("collectors")
+                                .get()
+                                .get(new TopicPartition("drops", 0))
+                        != null;
+            });
             clients.produce("drops", 0, 10);
             assertThat(consumer.poll(Duration.ofSeconds(1))).as("too few").isEmpty();
             clients.produce("drops", 10, 2_000);

@@ -106,7 +106,8 @@ class TransactionsIT {
 
     @Test
     void nothingIsReadPastATransactionThatIsOpen() throws Exception {
-        TopicPartition partition = broker.topic("open", 1);
+        TopicPartition partition = broker.topic("open", 2);
+        TopicPartition markers = new TopicPartition("open", 1);
         try (KafkaProducer<byte[], byte[]> slow = transactional("slow");
                 KafkaProducer<byte[], byte[]> plain = broker.producer();
                 KafkaConsumer<byte[], byte[]> reader = reader(partition);
@@ -118,7 +119,12 @@ class TransactionsIT {
             plain.send(record(partition, "after")).get();
 
             assertThat(BrokerFixture.poll(reader, 1)).hasSize(1);
-            assertThat(reader.poll(Duration.ofMillis(300))).isEmpty();
+            // The fetch that brings the marker also asks for the partition with the open transaction.
+            reader.assign(List.of(partition, markers));
+            plain.send(record(markers, "marker")).get();
+            assertThat(BrokerFixture.poll(reader, 1))
+                    .extracting(TransactionsIT::text)
+                    .containsExactly("marker");
             assertThat(admin.listOffsets(
                                     Map.of(partition, OffsetSpec.latest()),
                                     new ListOffsetsOptions(IsolationLevel.READ_COMMITTED))

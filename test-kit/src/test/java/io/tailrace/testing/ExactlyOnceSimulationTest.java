@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Two members process records exactly once, among random outages, expired transactions, rebalances, hanging calls and frequent keys. The
- * seed decides the records and the faults, but not the timing of threads. {@code -Dseed=N -Druns=M} tries others.
+ * seed decides the records and the faults, but not the timing of threads. {@code -Dtailrace.seed=N -Druns=M} tries others.
  */
 class ExactlyOnceSimulationTest extends ProcessingFixture {
 
@@ -50,7 +50,7 @@ class ExactlyOnceSimulationTest extends ProcessingFixture {
     private final Set<Integer> tried = ConcurrentHashMap.newKeySet();
 
     static IntStream seeds() {
-        int first = Integer.getInteger("seed", 1);
+        int first = Integer.getInteger("tailrace.seed", 1);
         return IntStream.range(first, first + Integer.getInteger("runs", 3));
     }
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.access;
 
+import static io.tailrace.broker.Eventually.await;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -86,6 +86,7 @@ class TokenLoginIT {
 
     private static Issuer issuer;
     private static BrokerFixture broker;
+    private static int lastClientPort;
 
     @BeforeAll
     static void start() throws Exception {
@@ -316,7 +317,7 @@ class TokenLoginIT {
         void run() throws Exception;
     }
 
-    /** What the broker logs of log-ins meanwhile. */
+    /** Returns the log lines about the connection that the work opens. The nodes of other tests use the same logger. */
     private static List<String> logged(Work work) throws Exception {
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         Logger logger = (Logger) LoggerFactory.getLogger(SaslAuthenticator.class);
@@ -329,7 +330,10 @@ class TokenLoginIT {
             logger.detachAppender(log);
             logger.setLevel(null);
         }
-        return log.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+        return log.list.stream()
+                .map(ILoggingEvent::getFormattedMessage)
+                .filter(line -> line.contains(":" + lastClientPort + " "))
+                .toList();
     }
 
     /** The last answer to a token. */
@@ -347,6 +351,7 @@ class TokenLoginIT {
     private static RawClient open() throws Exception {
         String address = broker.address("SASL_PLAINTEXT");
         RawClient client = new RawClient(Integer.parseInt(address.substring(address.indexOf(':') + 1)));
+        lastClientPort = client.localPort();
         shakeHands(client);
         return client;
     }

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.Eventually;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
@@ -199,7 +200,7 @@ final class BackupIT {
     void aSecondRestoreOfAPointSkipsMoreSchemaIdsThanTheFirst() {
         int first = registerAfterRestore("first");
         Instant restoredAt = Instant.now();
-        Awaitility.await().until(() -> Instant.now().isAfter(restoredAt.plusSeconds(1)));
+        Eventually.await().until(() -> Instant.now().isAfter(restoredAt.plusSeconds(1)));
 
         assertThat(first).isGreaterThanOrEqualTo(100_002).isLessThan(registerAfterRestore("second"));
     }

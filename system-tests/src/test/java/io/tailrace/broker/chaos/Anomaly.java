@@ -34,6 +34,8 @@ public record Anomaly(Kind kind, String detail) {
         COMMIT_WENT_BACK,
         /** A group committed past a record that none of its members was shown. */
         GROUP_SKIP,
+        /** A group got a record again that it had committed or accepted. */
+        REDELIVERY,
         /** A replica holds something else than the others where all of them claim to have it. */
         LOG_DIVERGENCE,
         /** The cluster did not come back after all was mended. */

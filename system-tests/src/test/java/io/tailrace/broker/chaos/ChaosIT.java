@@ -20,7 +20,7 @@ class ChaosIT {
 
     private static final List<Fault> FAULTS = Fault.parse(System.getProperty("tailrace.chaos.faults", "kill,pause"));
     private static final long SECONDS = Long.getLong("tailrace.chaos.seconds", 30);
-    private static final long SEED = Long.getLong("tailrace.chaos.seed", System.nanoTime() % 1_000_000);
+    private static final long SEED = Long.getLong("tailrace.seed", System.nanoTime() % 1_000_000);
 
     @Test
     void nothingForbiddenHappens() throws Exception {

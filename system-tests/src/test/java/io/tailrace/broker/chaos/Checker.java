@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
+import io.tailrace.broker.chaos.Operation.Accepted;
 import io.tailrace.broker.chaos.Operation.Commit;
 import io.tailrace.broker.chaos.Operation.Committed;
 import io.tailrace.broker.chaos.Operation.Mode;
@@ -39,6 +40,8 @@ public final class Checker {
         final Set<Long> finalValues = new HashSet<>();
         final Set<Long> polledValues = new HashSet<>();
         final List<Send> sends = new ArrayList<>();
+        final Set<Long> accepted = new HashSet<>();
+        long committed;
         long finalEnd = -1;
         boolean finallyRead;
 
@@ -77,6 +80,42 @@ public final class Checker {
         checker.commits();
         checker.groups();
         return checker.found;
+    }
+
+    /**
+     * Finds the records that a group got again after it had committed or accepted them. {@link #check} allows these,
+     * because a member that a fault has cut off may still return records that it fetched earlier.
+     *
+     * @param history of one group, in the order in which operations ended
+     */
+    public static List<Anomaly> findRedeliveries(List<Operation> history) {
+        Checker checker = new Checker(history);
+        history.forEach(checker::redeliveries);
+        return checker.found;
+    }
+
+    private void redeliveries(Operation operation) {
+        switch (operation) {
+            case Commit commit
+            when commit.outcome() == Outcome.OK -> {
+                Partition partition = partition(commit.partition());
+                partition.committed = Math.max(partition.committed, commit.offset());
+            }
+            case Accepted it -> {
+                if (!partition(it.partition()).accepted.add(it.offset())) {
+                    report(Anomaly.Kind.REDELIVERY, it + " was accepted before");
+                }
+            }
+            case Poll poll -> {
+                for (Seen seen : poll.seen()) {
+                    Partition partition = partition(seen.partition());
+                    if (seen.offset() < partition.committed || partition.accepted.contains(seen.offset())) {
+                        report(Anomaly.Kind.REDELIVERY, "consumer " + poll.consumer() + " got " + seen + " again");
+                    }
+                }
+            }
+            default -> {}
+        }
     }
 
     private void gather() {
@@ -201,7 +240,7 @@ public final class Checker {
     private void polls() {
         Map<Position, Reached> reached = new HashMap<>();
         for (Operation operation : history) {
-            if (!(operation instanceof Poll poll)) {
+            if (!(operation instanceof Poll poll) || poll.mode() == Mode.SHARE) {
                 continue;
             }
             for (Seen seen : poll.seen()) {

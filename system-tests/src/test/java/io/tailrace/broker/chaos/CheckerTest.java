@@ -4,6 +4,7 @@ package io.tailrace.broker.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.chaos.Anomaly.Kind;
+import io.tailrace.broker.chaos.Operation.Accepted;
 import io.tailrace.broker.chaos.Operation.Commit;
 import io.tailrace.broker.chaos.Operation.Committed;
 import io.tailrace.broker.chaos.Operation.Mode;
@@ -279,5 +280,52 @@ final class CheckerTest {
         history.addAll(before);
         polled(9, Mode.FINAL, 1, 0, 1, 2);
         assertThat(kinds()).containsExactly(Kind.TORN_TRANSACTION);
+    }
+
+    private void accepted(int consumer, long offset) {
+        history.add(new Accepted(consumer, P, offset));
+    }
+
+    @Test
+    void aReadBelowAnEarlierCommitIsARedelivery() {
+        polled(1, Mode.SUBSCRIBE, 1, 4);
+        committed(1, 5, Outcome.OK);
+        polled(2, Mode.SUBSCRIBE, 1, 4, 5);
+        assertThat(Checker.findRedeliveries(history)).singleElement().asString().contains("consumer 2", "offset=4");
+    }
+
+    @Test
+    void aRecordMayComeAgainUntilItIsCommitted() {
+        polled(1, Mode.SUBSCRIBE, 1, 4);
+        committed(1, 4, Outcome.OK);
+        committed(1, 5, Outcome.UNKNOWN);
+        history.add(new Commit(1, "g", new TopicPartition("t", 1), 9, ++clock, Outcome.OK));
+        polled(2, Mode.SUBSCRIBE, 1, 4);
+        committed(2, 5, Outcome.OK);
+        assertThat(Checker.findRedeliveries(history)).isEmpty();
+    }
+
+    @Test
+    void aReadOfAnAcceptedRecordIsARedelivery() {
+        polled(1, Mode.SHARE, 0, 3, 4);
+        accepted(1, 4);
+        polled(2, Mode.SHARE, 0, 3, 4);
+        assertThat(Checker.findRedeliveries(history)).singleElement().asString().contains("consumer 2", "offset=4");
+    }
+
+    @Test
+    void onlyOneReaderMayAcceptARecord() {
+        IntStream.rangeClosed(1, 3).forEach(consumer -> polled(consumer, Mode.SHARE, 0, 4));
+        accepted(2, 4);
+        assertThat(Checker.findRedeliveries(history)).isEmpty();
+        accepted(3, 4);
+        assertThat(Checker.findRedeliveries(history)).hasSize(1);
+    }
+
+    @Test
+    void aShareConsumerMayReadInAnyOrder() {
+        acknowledged(3);
+        polled(1, Mode.SHARE, 0, 0, 2, 1);
+        assertThat(kinds()).isEmpty();
     }
 }

@@ -1,30 +1,88 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
+import io.tailrace.broker.chaos.Anomaly.Kind;
+import io.tailrace.broker.chaos.Operation.Mode;
 import io.tailrace.broker.chaos.Operation.Outcome;
 import io.tailrace.broker.chaos.Operation.Poll;
+import io.tailrace.broker.chaos.Operation.Seen;
 import io.tailrace.broker.chaos.Operation.Send;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.common.TopicPartition;
 
-/** What all clients did, in the order in which they knew the end of it. Safe from any thread. */
-final class History {
+/** The operations of all clients, in the order in which they ended. Thread-safe. */
+public final class History {
+
+    /** A history shows these while sends are in flight, or while consumers lag. */
+    private static final Set<Kind> UNTIL_ALL_IS_READ = Set.of(Kind.LOST_WRITE, Kind.UNSEEN_WRITE, Kind.PHANTOM_READ);
 
     private final long beganNanos = System.nanoTime();
     private final List<Operation> operations = new ArrayList<>();
+    private final Set<Long> polledValues = new HashSet<>();
     private final List<String> events = new ArrayList<>();
 
     /** Milliseconds since the run began. */
-    long nowMs() {
+    public long nowMs() {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
     }
 
-    synchronized void add(Operation operation) {
+    public synchronized void add(Operation operation) {
         operations.add(operation);
+        if (operation instanceof Poll poll) {
+            poll.seen().forEach(seen -> polledValues.add(seen.value()));
+        }
+    }
+
+    /** Records the result of a poll. The values must come from a {@link NumberedProducer}. */
+    public void addPoll(int consumer, Mode mode, int span, ConsumerRecords<?, String> records) {
+        List<Seen> seen = new ArrayList<>();
+        records.forEach(it -> seen.add(
+                new Seen(new TopicPartition(it.topic(), it.partition()), it.offset(), Long.parseLong(it.value()))));
+        if (!seen.isEmpty()) {
+            add(new Poll(consumer, mode, span, nowMs(), seen));
+        }
+    }
+
+    /** Returns the number of different records that consumers have read. */
+    public synchronized int readCount() {
+        return polledValues.size();
+    }
+
+    /** Returns the number of acknowledged records that no consumer has read. */
+    public synchronized long unreadCount() {
+        return sends(true).stream()
+                .filter(send -> !polledValues.contains(send.value()))
+                .count();
+    }
+
+    public synchronized List<Send> sends(boolean acknowledged) {
+        return operations.stream()
+                .filter(operation -> operation instanceof Send send && (send.outcome() == Outcome.OK) == acknowledged)
+                .map(Send.class::cast)
+                .toList();
+    }
+
+    /** Judges the history of one group that has read all records. */
+    public List<Anomaly> anomalies() {
+        List<Operation> all = operations();
+        return Stream.concat(Checker.check(all).stream(), Checker.findRedeliveries(all).stream())
+                .toList();
+    }
+
+    /** Judges the history of one group whose clients still run. */
+    public List<Anomaly> anomaliesSoFar() {
+        return anomalies().stream()
+                .filter(it -> !UNTIL_ALL_IS_READ.contains(it.kind()))
+                .toList();
     }
 
     /** For people: what was broken and mended, and how clients fell out. */
@@ -32,7 +90,7 @@ final class History {
         events.add(nowMs() + " ms: " + event);
     }
 
-    synchronized List<Operation> operations() {
+    public synchronized List<Operation> operations() {
         return List.copyOf(operations);
     }
 

@@ -21,6 +21,8 @@ public sealed interface Operation {
     enum Mode {
         ASSIGN,
         SUBSCRIBE,
+        /** A member of a share group, which gets records in any order. */
+        SHARE,
         /** Assigned all, from the beginning, when all was mended and no producer was left. */
         FINAL
     }
@@ -70,6 +72,9 @@ public sealed interface Operation {
      */
     record Commit(int consumer, String group, TopicPartition partition, long offset, long endedMs, Outcome outcome)
             implements Operation {}
+
+    /** The broker has confirmed that the group is done with one record. */
+    record Accepted(int consumer, TopicPartition partition, long offset) implements Operation {}
 
     /**
      * A committed position was asked for.

@@ -58,9 +58,7 @@ class RollingCertificatesIT {
                 roll("TLS only, trusting both certificates", identities.trusting(), cluster, admin, load);
                 roll("showing the old certificate", identities.showing(identities.old()), cluster, admin, load);
                 roll("showing the new certificate", identities.showing(identities.fresh()), cluster, admin, load);
-                load.stopProducing();
-                cluster.eventually(() -> assertThat(load.unread()).isEmpty());
-                assertThat(load.errors()).isEmpty();
+                load.finish();
                 System.out.println("certificates: " + load.acknowledgements()
                         + " records acknowledged and read, no failed request");
             }

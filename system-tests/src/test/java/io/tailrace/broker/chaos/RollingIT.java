@@ -2,7 +2,6 @@
 package io.tailrace.broker.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.tools.KafkaTools;
@@ -64,7 +63,9 @@ class RollingIT {
             for (int node = 1; node <= NODES; node++) {
                 start(node);
             }
-            eventually(() -> assertThat(get(admin.describeCluster().nodes())).hasSize(NODES));
+            cluster.eventually(
+                    PATIENCE,
+                    () -> assertThat(get(admin.describeCluster().nodes())).hasSize(NODES));
             create();
             try (RollingLoad load = new RollingLoad(cluster.bootstrap(), partitions, PER_SECOND)) {
                 awaitProgress(load);
@@ -75,13 +76,12 @@ class RollingIT {
                 timed(
                         "all led by their preferred replicas again",
                         load,
-                        () -> eventually(() -> assertThat(described()).allSatisfy(it -> assertThat(it.leader())
-                                .isEqualTo(it.replicas().getFirst()))));
+                        () -> cluster.eventually(
+                                PATIENCE, () -> assertThat(described()).allSatisfy(it -> assertThat(it.leader())
+                                        .isEqualTo(it.replicas().getFirst()))));
                 grow(load);
                 shrink(load);
-                load.stopProducing();
-                eventually(() -> assertThat(load.unread()).isEmpty());
-                assertThat(load.errors()).isEmpty();
+                load.finish();
                 System.out.println(
                         "rolling: " + load.acknowledgements() + " records acknowledged and read, none missed");
             }
@@ -127,16 +127,17 @@ class RollingIT {
         moveByHand();
         int coming = NODES + 1;
         start(coming);
-        eventually(() -> assertThat(get(admin.describeCluster().nodes())).hasSize(NODES + 1));
+        cluster.eventually(
+                PATIENCE, () -> assertThat(get(admin.describeCluster().nodes())).hasSize(NODES + 1));
         Path plan = Files.writeString(dir.resolve("plan.json"), plan(coming));
         try (KafkaTools tools = KafkaTools.start(
                 Path.of("..", "verticles", "target", "kafka-tools").toAbsolutePath())) {
             timed("node " + coming + " has what node " + LEAVING + " had", load, () -> {
                 String moved = run(tools, plan, "--execute", "--throttle", THROTTLE_BYTES_PER_SECOND);
                 assertThat(moved).contains("Successfully started partition reassignment");
-                eventually(
-                        () -> assertThat(get(admin.listPartitionReassignments().reassignments()))
-                                .isEmpty());
+                cluster.eventually(PATIENCE, () -> assertThat(
+                                get(admin.listPartitionReassignments().reassignments()))
+                        .isEmpty());
                 assertThat(run(tools, plan, "--verify")).doesNotContain("still in progress");
             });
         }
@@ -158,10 +159,11 @@ class RollingIT {
         timed("node " + LEAVING + " taken out", load, () -> {
             cluster.stop(LEAVING);
             get(admin.unregisterBroker(LEAVING).all());
-            eventually(() -> assertThat(get(admin.describeCluster().nodes()))
-                    .extracting(Node::id)
-                    .hasSize(NODES)
-                    .doesNotContain(LEAVING));
+            cluster.eventually(
+                    PATIENCE, () -> assertThat(get(admin.describeCluster().nodes()))
+                            .extracting(Node::id)
+                            .hasSize(NODES)
+                            .doesNotContain(LEAVING));
             awaitWhole();
         });
         awaitProgress(load);
@@ -196,13 +198,14 @@ class RollingIT {
     }
 
     private void awaitWhole() {
-        eventually(() -> assertThat(described()).hasSize(PARTITIONS).allSatisfy(it -> assertThat(it.isr())
-                .hasSameSizeAs(it.replicas())));
+        cluster.eventually(
+                PATIENCE, () -> assertThat(described()).hasSize(PARTITIONS).allSatisfy(it -> assertThat(it.isr())
+                        .hasSameSizeAs(it.replicas())));
     }
 
     private void awaitProgress(RollingLoad load) {
         long before = load.acknowledgements();
-        eventually(() -> assertThat(load.acknowledgements()).isGreaterThan(before + PER_SECOND));
+        cluster.eventually(PATIENCE, () -> assertThat(load.acknowledgements()).isGreaterThan(before + PER_SECOND));
         assertThat(load.errors()).isEmpty();
     }
 
@@ -251,16 +254,5 @@ class RollingIT {
 
     private static <T> T get(KafkaFuture<T> future) throws Exception {
         return future.get(60, TimeUnit.SECONDS);
-    }
-
-    private void eventually(ThrowingRunnable holds) {
-        try {
-            await().atMost(PATIENCE)
-                    .pollInterval(Duration.ofMillis(500))
-                    .ignoreExceptions()
-                    .untilAsserted(holds);
-        } catch (RuntimeException | AssertionError e) {
-            throw new AssertionError(cluster.outputs(), e);
-        }
     }
 }

@@ -304,9 +304,7 @@ class ScalingIT {
 
     /** All that was acknowledged is there, once, and was read. */
     private void awaitAll(RollingLoad load) throws Exception {
-        load.stopProducing();
-        cluster.eventually(() -> assertThat(load.unread()).isEmpty());
-        assertThat(load.errors()).isEmpty();
+        load.finish();
         assertThat(ends().values().stream().mapToLong(it -> it).sum())
                 .isEqualTo(load.acknowledgements() + megabytes * 10L);
     }

@@ -49,7 +49,7 @@ class ShareChaosIT {
     private static final int LOCK_S = 15;
     private static final List<Fault> FAULTS = Fault.parse(System.getProperty("tailrace.chaos.faults", "kill,pause"));
     private static final long SECONDS = Long.getLong("tailrace.chaos.seconds", 100);
-    private static final long SEED = Long.getLong("tailrace.chaos.seed", System.nanoTime() % 1_000_000);
+    private static final long SEED = Long.getLong("tailrace.seed", System.nanoTime() % 1_000_000);
     private static final String[] SETTINGS = {
         "log.dir.min.free.bytes",
         "16777216",

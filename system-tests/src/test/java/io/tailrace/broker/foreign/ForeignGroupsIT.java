@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.foreign;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.tailrace.broker.BrokerFixture;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeAll;
@@ -43,10 +41,7 @@ final class ForeignGroupsIT {
             fleet.untilShared("two have died");
             fleet.join(MEMBERS / 3 + 2);
             fleet.untilShared("all are back");
-            fleet.stopProducing();
-            fleet.untilAllIsRead();
-
-            assertThat(fleet.readAgainThoughCommitted()).isEmpty();
+            fleet.finish();
         }
     }
 }

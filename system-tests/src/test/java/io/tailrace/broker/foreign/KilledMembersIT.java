@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.foreign;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.tailrace.broker.BrokerFixture;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -44,10 +42,7 @@ final class KilledMembersIT {
             fleet.untilShared("another has come");
             fleet.leave(1);
             fleet.untilShared("one has left");
-            fleet.stopProducing();
-            fleet.untilAllIsRead();
-
-            assertThat(fleet.readAgainThoughCommitted()).isEmpty();
+            fleet.finish();
         }
     }
 }

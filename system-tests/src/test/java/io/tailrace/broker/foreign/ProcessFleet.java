@@ -1,33 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.foreign;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.tailrace.broker.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.NodeJvm;
 import io.tailrace.broker.Stickiness;
-import io.tailrace.broker.foreign.DeliveryJudge.Commit;
-import io.tailrace.broker.foreign.DeliveryJudge.Delivery;
+import io.tailrace.broker.chaos.History;
+import io.tailrace.broker.chaos.NumberedProducer;
+import io.tailrace.broker.chaos.Operation;
+import io.tailrace.broker.chaos.Operation.Accepted;
+import io.tailrace.broker.chaos.Operation.Commit;
+import io.tailrace.broker.chaos.Operation.Mode;
+import io.tailrace.broker.chaos.Operation.Outcome;
+import io.tailrace.broker.chaos.Operation.Poll;
+import io.tailrace.broker.chaos.Operation.Seen;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.TopicPartition;
 
@@ -55,6 +60,7 @@ final class ProcessFleet implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofSeconds(150);
     private static final String TOPIC = "shared";
+    private static final int RECORDS_PER_SECOND = 200;
     private static final String GROUP = "foreigners";
 
     private final Client client;
@@ -64,14 +70,10 @@ final class ProcessFleet implements AutoCloseable {
     private final Admin admin;
     private final List<Member> members = new ArrayList<>();
     private final List<Member> all = new ArrayList<>();
-    private final Set<String> written = ConcurrentHashMap.newKeySet();
-    private final Set<String> sent = ConcurrentHashMap.newKeySet();
-    private final Thread filler = new Thread(this::fill);
+    private final History sends = new History();
+    private final NumberedProducer producer;
     /** The partitions of each member when the group was last stable, by member id. */
     private Map<String, Set<TopicPartition>> shares = Map.of();
-
-    private volatile boolean filling = true;
-    private volatile boolean paused;
 
     /** A process; {@code committed} is what the broker had when it was dead, by partition, if it was killed. */
     private static final class Member {
@@ -85,8 +87,11 @@ final class ProcessFleet implements AutoCloseable {
             this.output = output;
         }
 
-        String name() {
-            return output.getFileName().toString();
+        /** kcat commits all that it prints, unless it is killed first. */
+        boolean hasCommitted(Seen record) {
+            return !killed
+                    || record.offset()
+                            < committed.getOrDefault(record.partition().partition(), 0L);
         }
     }
 
@@ -97,38 +102,9 @@ final class ProcessFleet implements AutoCloseable {
         this.partitions = partitions;
         this.admin = node.admin();
         node.topic(TOPIC, partitions);
-        filler.start();
-    }
-
-    private void fill() {
-        try (KafkaProducer<byte[], byte[]> producer = node.producer("linger.ms", "5")) {
-            int number = 0;
-            while (filling) {
-                if (!paused) {
-                    send(producer, number++);
-                }
-                TimeUnit.MILLISECONDS.sleep(5);
-            }
-        } catch (InterruptedException stop) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    private void send(KafkaProducer<byte[], byte[]> producer, int number) {
-        String value = "v" + number;
-        written.add(value);
-        producer.send(
-                new ProducerRecord<>(TOPIC, number % partitions, null, value.getBytes(UTF_8)), (metadata, failure) -> {
-                    if (failure == null) {
-                        sent.add(value);
-                    }
-                });
-    }
-
-    void stopProducing() throws InterruptedException {
-        filling = false;
-        filler.join(PATIENCE.toMillis());
-        assertThat(filler.isAlive()).isFalse();
+        producer =
+                new NumberedProducer(node.address(), Map.of(), NumberedProducer.partitionsOf(TOPIC, partitions), sends);
+        producer.start(RECORDS_PER_SECOND);
     }
 
     void join(int count) throws IOException {
@@ -189,11 +165,12 @@ final class ProcessFleet implements AutoCloseable {
      */
     void leave(int count) throws InterruptedException {
         if (client == Client.KCAT) {
-            paused = true;
-            untilAllIsRead();
+            readAll();
+            end(count);
+            producer.start(RECORDS_PER_SECOND);
+        } else {
+            end(count);
         }
-        end(count);
-        paused = false;
     }
 
     private void end(int count) throws InterruptedException {
@@ -271,49 +248,75 @@ final class ProcessFleet implements AutoCloseable {
                         .hasSizeGreaterThan(before.getOrDefault(member, 0))));
     }
 
-    void untilAllIsRead() {
-        await("all that was acknowledged is read")
-                .atMost(PATIENCE)
-                .pollInterval(Duration.ofMillis(500))
-                .untilAsserted(() -> {
-                    Set<String> read = new HashSet<>();
-                    all.forEach(member -> deliveries(member).forEach(delivery -> read.add(delivery.value())));
-                    assertThat(read).containsAll(sent);
-                    assertThat(sent).as("none is under way").containsAll(written);
-                });
+    private void readAll() {
+        producer.stop();
+        assertThat(sends.sends(false)).isEmpty();
+        eventually(
+                PATIENCE,
+                () -> assertThat(history().unreadCount()).as("unread records").isZero());
     }
 
-    /** What came again though it had been committed, in words; must be empty. */
-    List<String> readAgainThoughCommitted() {
-        List<Delivery> deliveries =
-                all.stream().flatMap(member -> deliveries(member).stream()).toList();
-        if (client == Client.KCAT) {
-            Map<String, Map<Integer, Long>> committedAtDeath = new HashMap<>();
-            all.stream()
-                    .filter(member -> member.killed)
-                    .forEach(member -> committedAtDeath.put(member.name(), member.committed));
-            return DeliveryJudge.readTwiceWithoutExcuse(deliveries, committedAtDeath);
+    /** Stops the producer, waits until the members have read all records, and checks the history. */
+    void finish() {
+        readAll();
+        if (client != Client.KCAT) {
+            eventually(() -> assertThat(all.stream()
+                            .flatMap(this::commits)
+                            .map(Commit::partition)
+                            .distinct())
+                    .as("partitions of which a commit is known")
+                    .hasSize(partitions));
         }
-        List<Commit> commits = all.stream()
-                .flatMap(member -> lines(member, "C", 4).stream())
-                .map(words ->
-                        new Commit(Integer.parseInt(words[1]), Long.parseLong(words[2]), Long.parseLong(words[3])))
-                .toList();
-        assertThat(commits.stream().map(Commit::partition).distinct())
-                .as("partitions of which a commit is known")
-                .hasSize(partitions);
-        return DeliveryJudge.readAfterCommit(deliveries, commits);
+        assertThat(history().anomalies()).isEmpty();
     }
 
-    private static List<Delivery> deliveries(Member member) {
-        return lines(member, "R", 5).stream()
-                .map(words -> new Delivery(
-                        member.name(),
-                        Integer.parseInt(words[1]),
+    /** Merges the members' output by time. Within one millisecond, reads come before commits. */
+    private History history() {
+        History history = new History();
+        sends.operations().forEach(history::add);
+        // Commits are read first, so that the reads which they cover are in the files.
+        List<Commit> commits = all.stream().flatMap(this::commits).toList();
+        List<Poll> polls =
+                all.stream().flatMap(member -> deliveries(member).stream()).toList();
+        Stream.<Operation>concat(polls.stream(), commits.stream())
+                .sorted(Comparator.comparingLong(
+                        it -> it instanceof Poll poll ? poll.endedMs() : ((Commit) it).endedMs()))
+                .forEach(history::add);
+        if (client == Client.KCAT) {
+            for (Poll poll : polls) {
+                Seen record = poll.seen().getFirst();
+                if (all.get(poll.consumer()).hasCommitted(record)) {
+                    history.add(new Accepted(poll.consumer(), record.partition(), record.offset()));
+                }
+            }
+        }
+        return history;
+    }
+
+    private Stream<Commit> commits(Member member) {
+        return lines(member, "C", 4).stream()
+                .map(words -> new Commit(
+                        all.indexOf(member),
+                        GROUP,
+                        partition(words[1]),
                         Long.parseLong(words[2]),
-                        words[3],
-                        Long.parseLong(words[4])))
-                .toList();
+                        Long.parseLong(words[3]),
+                        Outcome.OK));
+    }
+
+    /** Members do not print their assignments, so each record has a span of its own. */
+    private List<Poll> deliveries(Member member) {
+        List<Poll> polls = new ArrayList<>();
+        for (String[] words : lines(member, "R", 5)) {
+            Seen record = new Seen(partition(words[1]), Long.parseLong(words[2]), Long.parseLong(words[3]));
+            polls.add(new Poll(
+                    all.indexOf(member), Mode.SUBSCRIBE, polls.size(), Long.parseLong(words[4]), List.of(record)));
+        }
+        return polls;
+    }
+
+    private static TopicPartition partition(String index) {
+        return new TopicPartition(TOPIC, Integer.parseInt(index));
     }
 
     /** Whole lines only: the last one of a process that was killed may be cut off. */
@@ -333,7 +336,6 @@ final class ProcessFleet implements AutoCloseable {
 
     @Override
     public void close() {
-        filling = false;
         for (Member member : all) {
             member.process
                     .destroyForcibly()
@@ -341,6 +343,7 @@ final class ProcessFleet implements AutoCloseable {
                     .orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS)
                     .join();
         }
+        producer.close();
         admin.close();
     }
 }

@@ -129,7 +129,7 @@ final class GroupRulesIT {
         return consumer;
     }
 
-    private void eventually(ThrowingRunnable holds) {
+    private void pollUntil(ThrowingRunnable holds) {
         await().atMost(Duration.ofSeconds(60))
                 .pollInterval(Duration.ofMillis(50))
                 .untilAsserted(() -> {
@@ -145,7 +145,7 @@ final class GroupRulesIT {
         node.topic(name, 6);
         List<KafkaConsumer<byte[], byte[]>> members =
                 List.of(join(protocol, name, name), join(protocol, name, name), join(protocol, name, name));
-        eventually(() -> assertThat(members)
+        pollUntil(() -> assertThat(members)
                 .allSatisfy(member -> assertThat(member.assignment()).hasSize(2)));
         KafkaConsumer<byte[], byte[]> late = join(protocol, name, name);
         consumers.remove(late);
@@ -166,7 +166,7 @@ final class GroupRulesIT {
         node.topic(name, 4);
         KafkaConsumer<byte[], byte[]> one = join(protocol, name, name, "group.instance.id", "one");
         KafkaConsumer<byte[], byte[]> two = join(protocol, name, name, "group.instance.id", "two");
-        eventually(() -> {
+        pollUntil(() -> {
             assertThat(one.assignment()).hasSize(2);
             assertThat(two.assignment()).hasSize(2);
         });
@@ -174,7 +174,7 @@ final class GroupRulesIT {
         consumers.remove(one);
         one.close(CloseOptions.groupMembershipOperation(CloseOptions.GroupMembershipOperation.REMAIN_IN_GROUP));
         KafkaConsumer<byte[], byte[]> back = join(protocol, name, name, "group.instance.id", "one");
-        eventually(() -> assertThat(back.assignment()).isEqualTo(had));
+        pollUntil(() -> assertThat(back.assignment()).isEqualTo(had));
         assertThat(two.assignment()).as("nobody else has noticed").hasSize(2);
 
         consumers.remove(back);
@@ -183,7 +183,7 @@ final class GroupRulesIT {
                         name, new RemoveMembersFromConsumerGroupOptions(List.of(new MemberToRemove("one"))))
                 .all()
                 .get(60, TimeUnit.SECONDS);
-        eventually(() -> assertThat(two.assignment()).hasSize(4));
+        pollUntil(() -> assertThat(two.assignment()).hasSize(4));
     }
 
     /** Its members get another interval than those of other groups, and another session timeout. */
@@ -208,7 +208,7 @@ final class GroupRulesIT {
                         .value())
                 .isEqualTo("5000");
         KafkaConsumer<byte[], byte[]> member = join("consumer", "set", "set");
-        eventually(() -> assertThat(member.assignment()).hasSize(2));
+        pollUntil(() -> assertThat(member.assignment()).hasSize(2));
     }
 
     @Test
@@ -220,7 +220,7 @@ final class GroupRulesIT {
                 .all()
                 .get(60, TimeUnit.SECONDS);
         admin.deleteTopics(List.of("again")).all().get(60, TimeUnit.SECONDS);
-        eventually(() -> assertThat(committed("keeper")).containsOnlyKeys(other));
+        pollUntil(() -> assertThat(committed("keeper")).containsOnlyKeys(other));
         node.topic("again", 1);
         try (KafkaProducer<byte[], byte[]> producer = node.producer()) {
             producer.send(new ProducerRecord<>("again", "first".getBytes(UTF_8)))
@@ -249,7 +249,7 @@ final class GroupRulesIT {
             assertThat(commit(client, 2, "short", partition, Uuid.ZERO_UUID, 5, 1))
                     .isEqualTo(Errors.NONE);
         }
-        eventually(() -> assertThat(committed("short")).containsOnlyKeys(stays));
+        pollUntil(() -> assertThat(committed("short")).containsOnlyKeys(stays));
     }
 
     @Test

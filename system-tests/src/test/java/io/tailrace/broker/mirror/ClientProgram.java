@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
+import static io.tailrace.broker.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -64,7 +65,7 @@ final class ClientProgram implements AutoCloseable {
     }
 
     void awaitSeen(int records) {
-        MirrorClients.eventually(
+        eventually(
                 () -> assertThat(Integer.parseInt(ask("seen"))).as(this::errors).isGreaterThanOrEqualTo(records));
     }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
-import static io.tailrace.broker.mirror.MirrorClients.eventually;
+import static io.tailrace.broker.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -436,11 +436,21 @@ abstract class MirrorCases {
         try (KafkaConsumer<String, String> consumer = target.consumer("auto.offset.reset", "none")) {
             consumer.assign(List.of(partition));
             consumer.seek(partition, new OffsetAndMetadata(8, Optional.of(epoch), ""));
-            assertThat(consumer.poll(Duration.ofMillis(300))).isEmpty();
+            // A second fetch shows that the consumer has accepted the first response.
+            while (completedFetches(consumer) < 2) {
+                assertThat(consumer.poll(Duration.ofMillis(50))).isEmpty();
+            }
             source.write(partition, "w", 5);
             assertThat(consumer.poll(MirrorClients.PATIENCE).iterator().next().value())
                     .isEqualTo("w3");
         }
+    }
+
+    private static double completedFetches(KafkaConsumer<?, ?> consumer) {
+        return consumer.metrics().values().stream()
+                .filter(metric -> metric.metricName().name().equals("fetch-total"))
+                .mapToDouble(metric -> (double) metric.metricValue())
+                .sum();
     }
 
     @Test

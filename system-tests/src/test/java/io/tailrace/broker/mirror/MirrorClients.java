@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
+import static io.tailrace.broker.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.access.Certificates;
 import io.tailrace.broker.command.TypedLine;
@@ -35,7 +35,6 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
-import org.awaitility.core.ThrowingRunnable;
 
 /** Stock clients and commands for one side of a mirror. */
 final class MirrorClients implements AutoCloseable {
@@ -47,14 +46,6 @@ final class MirrorClients implements AutoCloseable {
     MirrorClients(String address) {
         this.address = address;
         this.admin = Admin.create(Map.of("bootstrap.servers", address));
-    }
-
-    static void eventually(ThrowingRunnable holds) {
-        await().atMost(PATIENCE)
-                .pollDelay(Duration.ZERO)
-                .pollInterval(Duration.ofMillis(50))
-                .ignoreExceptions()
-                .untilAsserted(holds);
     }
 
     /** What {@code tailrace mirror} prints; it must succeed. */

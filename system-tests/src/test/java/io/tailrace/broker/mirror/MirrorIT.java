@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
+import static io.tailrace.broker.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
@@ -50,7 +51,7 @@ final class MirrorIT extends SwitchCases {
                 MirrorClients target = new MirrorClients(node.address())) {
             source.write(source.topic("large", 1), "v", 5);
             target.mirror(source.address);
-            MirrorClients.eventually(() ->
+            eventually(() ->
                     assertThat(target.status()).containsPattern("large +following +1 +5 .*log.dir.min.free.bytes"));
         }
     }

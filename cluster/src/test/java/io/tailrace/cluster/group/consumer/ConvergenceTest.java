@@ -179,7 +179,7 @@ class ConvergenceTest {
 
     @Test
     void convergesToACompleteExclusiveEvenAssignmentFromAnywhere() {
-        long base = Long.getLong("tailrace.seed", System.nanoTime());
+        long base = Long.getLong("tailrace.seed", 1);
         for (int run = 0; run < RUNS; run++) {
             long seed = base + run;
             World world = new World(seed);

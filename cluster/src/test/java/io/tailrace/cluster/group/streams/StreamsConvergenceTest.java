@@ -146,7 +146,7 @@ class StreamsConvergenceTest {
 
     @Test
     void convergesToACompleteExclusiveEvenAssignmentFromAnywhere() {
-        long base = Long.getLong("tailrace.seed", System.nanoTime());
+        long base = Long.getLong("tailrace.seed", 1);
         for (int run = 0; run < RUNS; run++) {
             long seed = base + run;
             World world = new World(seed);

@@ -31,12 +31,12 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The real runs, copiers and sweeps on a model of logs and a store with faults, from one seed. Controllers change and overlap, and hours pass.
- * {@code -Dtailrace.sim.seeds=100000} runs more seeds. {@code -Dtailrace.sim.seed=N} repeats one, or names the first of them.
+ * {@code -Dtailrace.seeds=100000} runs more seeds. {@code -Dtailrace.seed=N} repeats one, or names the first of them.
  */
 final class BackupSimulationTest {
 
     private static final int SEEDS =
-            Integer.getInteger("tailrace.sim.seeds", System.getProperty("tailrace.sim.seed") == null ? 100 : 1);
+            Integer.getInteger("tailrace.seeds", System.getProperty("tailrace.seed") == null ? 100 : 1);
     private static final int STEPS = 60;
     private static final long MINUTE_MS = 60_000;
     private static final StoreKey KEY = new StoreKey(new byte[32]);
@@ -44,7 +44,7 @@ final class BackupSimulationTest {
 
     @Test
     void everyPointThatIsKeptIsRestoredExactlyAndNoObjectIsLeftOver() {
-        long first = Long.getLong("tailrace.sim.seed", 0);
+        long first = Long.getLong("tailrace.seed", 0);
         long points = 0;
         for (long seed = first; seed < first + SEEDS; seed++) {
             try {

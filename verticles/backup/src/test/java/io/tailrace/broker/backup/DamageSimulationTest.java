@@ -31,12 +31,12 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Damages, deletes and replaces objects and catalogs under a running backup, restarts it, and adds a second writer. {@code
- * -Dtailrace.sim.seeds=10000} runs more seeds. {@code -Dtailrace.sim.seed=N} repeats one, or names the first of them.
+ * -Dtailrace.seeds=10000} runs more seeds. {@code -Dtailrace.seed=N} repeats one, or names the first of them.
  */
 final class DamageSimulationTest {
 
     private static final int SEEDS =
-            Integer.getInteger("tailrace.sim.seeds", System.getProperty("tailrace.sim.seed") == null ? 100 : 1);
+            Integer.getInteger("tailrace.seeds", System.getProperty("tailrace.seed") == null ? 100 : 1);
     private static final int STEPS = 60;
 
     private int verifiedRestores;
@@ -45,7 +45,7 @@ final class DamageSimulationTest {
 
     @Test
     void aVerifiedPointIsRestoredExactlyAndAnyOtherNamesWhatIsMissing() {
-        long first = Long.getLong("tailrace.sim.seed", 0);
+        long first = Long.getLong("tailrace.seed", 0);
         for (long seed = first; seed < first + SEEDS; seed++) {
             try {
                 new History(seed).play();

@@ -1,21 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.controller;
 
+import static io.tailrace.broker.Eventually.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.Uuid;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -47,7 +45,7 @@ class HeartbeatTest {
                 () -> Future.succeededFuture(controller.register(NODE, THIS_START)),
                 reasons::add);
         heartbeat.start();
-        eventually(() -> broker().filter(BrokerImage::active).isPresent());
+        until(() -> broker().filter(BrokerImage::active).isPresent());
     }
 
     @AfterEach
@@ -58,13 +56,6 @@ class HeartbeatTest {
 
     private Optional<BrokerImage> broker() {
         return Optional.ofNullable(controller.image().brokers().get(NODE));
-    }
-
-    private static void eventually(BooleanSupplier condition) {
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(60))
-                .pollInterval(Duration.ofMillis(10))
-                .until(condition::getAsBoolean);
     }
 
     @Test
@@ -87,18 +78,18 @@ class HeartbeatTest {
         heartbeat = goesOn;
         goesOn.start();
 
-        eventually(() -> broker().filter(it -> it.active() && it.incarnationId().equals(THIS_START))
+        until(() -> broker().filter(it -> it.active() && it.incarnationId().equals(THIS_START))
                 .isPresent());
         assertThat(broker().orElseThrow().epoch()).isGreaterThan(late);
-        eventually(() -> goesOn.brokerEpoch() == broker().orElseThrow().epoch());
+        until(() -> goesOn.brokerEpoch() == broker().orElseThrow().epoch());
         assertThat(reasons).isEmpty();
     }
 
     @Test
     void knowsHowLongTheControllerHasNotHeardOfTheNode() throws Exception {
-        eventually(() -> heartbeat.silentMs() < 20);
+        until(() -> heartbeat.silentMs() < 20);
         heartbeat.stop();
-        eventually(() -> heartbeat.silentMs() > 500);
+        until(() -> heartbeat.silentMs() > 500);
     }
 
     @Test
@@ -116,18 +107,18 @@ class HeartbeatTest {
                 Future::succeededFuture,
                 reasons::add);
         heartbeat.start();
-        eventually(() -> heartbeat.silentMs() > 1_000);
+        until(() -> heartbeat.silentMs() > 1_000);
 
         controller.leadAnew();
 
-        eventually(() -> heartbeat.silentMs() < 1_000);
+        until(() -> heartbeat.silentMs() < 1_000);
     }
 
     @Test
     void stopsANodeThatWasTakenOut() {
         controller.unregister(NODE);
 
-        eventually(() -> !reasons.isEmpty());
+        until(() -> !reasons.isEmpty());
         assertThat(reasons).singleElement().asString().contains("taken out of the cluster");
         assertThat(broker()).isEmpty();
     }

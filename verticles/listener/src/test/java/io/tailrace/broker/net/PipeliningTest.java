@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.net;
 
+import static io.tailrace.broker.Eventually.await;
 import static io.tailrace.broker.net.ListenerFixture.api;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.request.Responses;
 import io.vertx.core.Future;

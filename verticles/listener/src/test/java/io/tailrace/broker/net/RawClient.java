@@ -40,6 +40,10 @@ public final class RawClient implements AutoCloseable {
         in = new DataInputStream(socket.getInputStream());
     }
 
+    public int localPort() {
+        return socket.getLocalPort();
+    }
+
     public void send(byte... bytes) throws IOException {
         out.write(bytes);
         out.flush();

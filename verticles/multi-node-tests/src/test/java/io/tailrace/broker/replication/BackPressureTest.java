@@ -4,6 +4,7 @@ package io.tailrace.broker.replication;
 import static io.tailrace.broker.replication.TestNode.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.Eventually;
 import io.tailrace.broker.controller.TestController;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.PartitionKey;
@@ -100,12 +101,12 @@ class BackPressureTest {
         try {
             await(leader.send(key, 300_000));
 
-            Conditions.eventually(() -> follower.described(key).orElseThrow().logEndOffset() == 3);
+            Eventually.until(() -> follower.described(key).orElseThrow().logEndOffset() == 3);
             assertThat(leader.described(key).orElseThrow().highWatermark()).isEqualTo(1);
         } finally {
             diskResumes.complete(null);
         }
-        Conditions.eventually(() -> leader.described(key).orElseThrow().highWatermark() == 3);
+        Eventually.until(() -> leader.described(key).orElseThrow().highWatermark() == 3);
     }
 
     @ParameterizedTest

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.replication;
 
-import static io.tailrace.broker.replication.Conditions.eventually;
+import static io.tailrace.broker.Eventually.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.controller.TestController;
@@ -49,11 +49,11 @@ class CopyingInSessionsTest {
         TopicImage topic = controller.createTopic(TOPIC, partitions, List.of(1, 2), Map.of());
         PartitionKey written = PartitionKey.of(topic, partitions / 2);
         append(1, written, "first");
-        eventually(() -> isAt(2, written, 1) && wire.isIdle());
+        until(() -> isAt(2, written, 1) && wire.isIdle());
         long before = wire.bytes();
 
         append(1, written, "second");
-        eventually(() -> isAt(2, written, 2) && wire.isIdle());
+        until(() -> isAt(2, written, 2) && wire.isIdle());
 
         assertThat(wire.bytes() - before).isLessThan(3_000);
     }
@@ -70,7 +70,7 @@ class CopyingInSessionsTest {
                 PartitionKey key = PartitionKey.of(topic, partition);
                 append(leader, key, "a record");
                 append(leader, key, "another one");
-                eventually(() -> nodes.keySet().stream().allMatch(node -> isAt(node, key, 2)));
+                until(() -> nodes.keySet().stream().allMatch(node -> isAt(node, key, 2)));
             }
         }
     }
@@ -82,13 +82,13 @@ class CopyingInSessionsTest {
         append(1, PartitionKey.of(topic, 3), "before");
         for (int restarted = 1; restarted <= 2; restarted++) {
             int leader = 3 - restarted;
-            eventually(wire::isIdle);
+            until(wire::isIdle);
 
             nodes.remove(restarted).close();
             controller.fence(restarted, true);
             start(restarted);
 
-            eventually(() -> controller.image().topics().get(TOPIC).partitions().stream()
+            until(() -> controller.image().topics().get(TOPIC).partitions().stream()
                     .allMatch(it -> it.isr().size() == 2 && it.leader() == leader));
             for (int partition = 0; partition < 20; partition++) {
                 append(leader, PartitionKey.of(topic, partition), "after");
@@ -96,14 +96,14 @@ class CopyingInSessionsTest {
             for (int partition = 0; partition < 20; partition++) {
                 PartitionKey key = PartitionKey.of(topic, partition);
                 int end = restarted + (partition == 3 ? 1 : 0);
-                eventually(() -> isAt(1, key, end) && isAt(2, key, end));
+                until(() -> isAt(1, key, end) && isAt(2, key, end));
             }
         }
     }
 
     /** With acks=all, until it is acknowledged. */
     private void append(int leader, PartitionKey key, String value) {
-        eventually(() -> nodes.get(leader).append(key, value, 30_000).error() == Errors.NONE);
+        until(() -> nodes.get(leader).append(key, value, 30_000).error() == Errors.NONE);
     }
 
     private boolean isAt(int node, PartitionKey key, long end) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.replication;
 
-import static io.tailrace.broker.replication.Conditions.eventually;
+import static io.tailrace.broker.Eventually.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -66,7 +66,7 @@ class CopyingTest {
         List<String> sent = append(1, key, 0, 50);
 
         assertThat(nodes.get(1).consumed(key)).isEqualTo(sent);
-        eventually(() -> NODES.stream().allMatch(node -> isAt(node, key, 50)));
+        until(() -> NODES.stream().allMatch(node -> isAt(node, key, 50)));
     }
 
     @Test
@@ -78,10 +78,10 @@ class CopyingTest {
         assertThat(controller.partition(TOPIC).leader()).isEqualTo(2);
         sent.addAll(append(2, key, 20, 40));
 
-        eventually(() -> nodes.get(2).consumed(key).equals(sent));
+        until(() -> nodes.get(2).consumed(key).equals(sent));
         start(1);
-        eventually(() -> controller.partition(TOPIC).isr().size() == 3);
-        eventually(() -> NODES.stream().allMatch(node -> isAt(node, key, 40)));
+        until(() -> controller.partition(TOPIC).isr().size() == 3);
+        until(() -> NODES.stream().allMatch(node -> isAt(node, key, 40)));
     }
 
     @Test
@@ -97,13 +97,13 @@ class CopyingTest {
         wire.join(1);
         controller.fence(1, false);
 
-        eventually(() -> controller.partition(TOPIC).isr().size() == 3);
+        until(() -> controller.partition(TOPIC).isr().size() == 3);
         crash(2);
         crash(3);
         controller.fence(1, false);
-        eventually(() -> controller.partition(TOPIC).leader() == 1);
+        until(() -> controller.partition(TOPIC).leader() == 1);
         start(2);
-        eventually(() -> nodes.get(1).consumed(key).equals(sent));
+        until(() -> nodes.get(1).consumed(key).equals(sent));
     }
 
     /** A consumer that comes from the next leader would begin anew, and commit that. */
@@ -131,7 +131,7 @@ class CopyingTest {
         assertThat(controller.partition(TOPIC).isr()).containsExactlyInAnyOrder(1, 2);
 
         wire.join(3);
-        eventually(() -> controller.partition(TOPIC).isr().size() == 3);
+        until(() -> controller.partition(TOPIC).isr().size() == 3);
         assertThat(isAt(3, key, 10)).isTrue();
     }
 
@@ -152,13 +152,13 @@ class CopyingTest {
 
         controller.reassign(TOPIC, List.of(3, 2));
 
-        eventually(() -> controller.partition(TOPIC).replicas().equals(List.of(3, 2)));
+        until(() -> controller.partition(TOPIC).replicas().equals(List.of(3, 2)));
         sent.addAll(append(controller.partition(TOPIC).leader(), key, 20, 30));
-        eventually(() -> isAt(3, key, 30) && isAt(2, key, 30));
-        eventually(() -> nodes.get(1).described(key).isEmpty());
+        until(() -> isAt(3, key, 30) && isAt(2, key, 30));
+        until(() -> nodes.get(1).described(key).isEmpty());
         crash(2);
-        eventually(() -> controller.partition(TOPIC).leader() == 3);
-        eventually(() -> nodes.get(3).consumed(key).equals(sent));
+        until(() -> controller.partition(TOPIC).leader() == 3);
+        until(() -> nodes.get(3).consumed(key).equals(sent));
     }
 
     @Test
@@ -187,15 +187,15 @@ class CopyingTest {
         controller.configure(ConfigTarget.topic(TOPIC), listKey, list);
 
         controller.reassign(TOPIC, List.of(3, 2));
-        eventually(() -> isHere(3, key, 1));
+        until(() -> isHere(3, key, 1));
         List<String> sent = append(1, key, 6, 26);
 
-        eventually(() -> isAt(2, key, 26));
+        until(() -> isAt(2, key, 26));
         assertThat(controller.partition(TOPIC).isr()).doesNotContain(3);
         assertThat(isHere(3, key, 6)).isFalse();
 
         controller.configure(ConfigTarget.broker(node), rateKey, "");
-        eventually(() -> controller.partition(TOPIC).replicas().equals(List.of(3, 2)));
+        until(() -> controller.partition(TOPIC).replicas().equals(List.of(3, 2)));
         crash(2);
         assertThat(nodes.get(3).consumed(key).subList(6, 26)).isEqualTo(sent);
     }
@@ -212,7 +212,7 @@ class CopyingTest {
     void deletesWhatMovedAwayMeanwhileOnlyOnceItIsRegistered() {
         PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, List.of(1, 2), 1), 0);
         append(1, key, 0, 5);
-        eventually(() -> isAt(2, key, 5));
+        until(() -> isAt(2, key, 5));
         crash(1);
         controller.reassign(TOPIC, List.of(2));
 
@@ -223,23 +223,23 @@ class CopyingTest {
         assertThat(back.described(key)).isPresent();
         back.join(wire);
 
-        eventually(() -> back.described(key).isEmpty());
+        until(() -> back.described(key).isEmpty());
     }
 
     @Test
     void aFollowerServesWhatIsCommittedAndNothingElse() {
         PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, NODES, 2), 0);
         List<String> sent = append(1, key, 0, 10);
-        eventually(() -> nodes.get(3).consumed(key, true).equals(sent));
+        until(() -> nodes.get(3).consumed(key, true).equals(sent));
 
         wire.cutOff(3);
         Append.Result waiting = nodes.get(1).append(key, "not committed", 100);
         assertThat(waiting.error()).isEqualTo(Errors.REQUEST_TIMED_OUT);
-        eventually(() -> nodes.get(2).described(key).orElseThrow().logEndOffset() == 11);
+        until(() -> nodes.get(2).described(key).orElseThrow().logEndOffset() == 11);
         assertThat(nodes.get(2).consumed(key, true)).isEqualTo(sent);
 
         wire.join(3);
-        eventually(() -> nodes.get(3).consumed(key, true).size() == 11);
+        until(() -> nodes.get(3).consumed(key, true).size() == 11);
         assertThatThrownBy(() -> nodes.get(3).consumed(key)).hasMessageContaining("NOT_LEADER_OR_FOLLOWER");
     }
 
@@ -247,16 +247,16 @@ class CopyingTest {
     void recordsAreGoneEverywhereWhenTheirDeletionIsAnswered() {
         PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, NODES, 2), 0);
         append(1, key, 0, 10);
-        eventually(() -> NODES.stream().allMatch(node -> isAt(node, key, 10)));
+        until(() -> NODES.stream().allMatch(node -> isAt(node, key, 10)));
 
         wire.cutOff(3);
         Future<DeleteRecords.Reply> asked = nodes.get(1).delete(key, 4, 60_000);
-        eventually(() -> startsAt(1, key, 4) && startsAt(2, key, 4));
+        until(() -> startsAt(1, key, 4) && startsAt(2, key, 4));
         assertThat(asked.isComplete()).as("one that lives still has them").isFalse();
         assertThat(startsAt(3, key, 0)).isTrue();
 
         wire.join(3);
-        eventually(asked::isComplete);
+        until(asked::isComplete);
         assertThat(asked.result().results()).containsExactly(new DeleteRecords.Result(Errors.NONE, 4));
         assertThat(startsAt(3, key, 4)).isTrue();
     }
@@ -265,18 +265,18 @@ class CopyingTest {
     void aDeletionWaitsNoLongerThanItMayAndNotForDeadNodes() {
         PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, NODES, 2), 0);
         append(1, key, 0, 10);
-        eventually(() -> NODES.stream().allMatch(node -> isAt(node, key, 10)));
+        until(() -> NODES.stream().allMatch(node -> isAt(node, key, 10)));
 
         wire.cutOff(3);
         Future<DeleteRecords.Reply> late = nodes.get(1).delete(key, 4, 200);
-        eventually(late::isComplete);
+        until(late::isComplete);
         assertThat(late.result().results())
                 .extracting(DeleteRecords.Result::error)
                 .containsExactly(Errors.REQUEST_TIMED_OUT);
 
         Future<DeleteRecords.Reply> patient = nodes.get(1).delete(key, 6, 60_000);
         controller.fence(3, true);
-        eventually(patient::isComplete);
+        until(patient::isComplete);
         assertThat(patient.result().results()).containsExactly(new DeleteRecords.Result(Errors.NONE, 6));
     }
 
@@ -292,7 +292,7 @@ class CopyingTest {
         PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, NODES, 1), 0);
         shareShard(key);
         List<String> sent = append(1, key, 0, 10);
-        eventually(() -> NODES.stream().allMatch(node -> isAt(node, key, 10)));
+        until(() -> NODES.stream().allMatch(node -> isAt(node, key, 10)));
 
         nodes.get(1)
                 .disk()
@@ -300,7 +300,7 @@ class CopyingTest {
         Append.Result refused = nodes.get(1).append(key, "lost", 30_000);
 
         assertThat(refused.error()).isNotEqualTo(Errors.NONE);
-        eventually(() -> controller.partition(TOPIC).leader() == 2);
+        until(() -> controller.partition(TOPIC).leader() == 2);
         assertThat(controller.partition(TOPIC).isr()).doesNotContain(1);
         assertThat(controller.partition(TOPIC).elr()).doesNotContain(1);
         sent.addAll(append(2, key, 10, 20));
@@ -327,12 +327,12 @@ class CopyingTest {
         PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, NODES, 1), 0);
         assertThat(nodes.get(1).append(key, "lost", 30_000).error()).isEqualTo(Errors.KAFKA_STORAGE_ERROR);
 
-        eventually(() -> controller.partition(TOPIC).leader() == 2);
+        until(() -> controller.partition(TOPIC).leader() == 2);
         List<String> sent = append(2, key, 0, 10);
         assertThat(controller.partition(TOPIC).isr()).doesNotContain(1);
 
         nodes.get(1).disk().fillUpBelow(Path.of("nothing"));
-        eventually(() -> controller.partition(TOPIC).isr().size() == 3);
+        until(() -> controller.partition(TOPIC).isr().size() == 3);
         assertThat(nodes.get(2).consumed(key)).isEqualTo(sent);
     }
 
@@ -342,12 +342,12 @@ class CopyingTest {
         List<String> sent = append(1, key, 0, 10);
 
         nodes.get(1).disk().crowdBelow(directory.resolve("node-1"));
-        eventually(() -> controller.partition(TOPIC).leader() == 2);
+        until(() -> controller.partition(TOPIC).leader() == 2);
         sent.addAll(append(2, key, 10, 20));
         assertThat(controller.partition(TOPIC).isr()).doesNotContain(1);
 
         nodes.get(1).disk().crowdBelow(Path.of("nothing"));
-        eventually(() -> controller.partition(TOPIC).isr().size() == 3);
+        until(() -> controller.partition(TOPIC).isr().size() == 3);
         assertThat(isAt(1, key, 20)).isTrue();
         assertThat(nodes.get(2).consumed(key)).isEqualTo(sent);
     }
@@ -359,13 +359,13 @@ class CopyingTest {
 
         NODES.forEach(it -> nodes.get(it).disk().crowdBelow(directory.resolve("node-" + it)));
 
-        eventually(() -> controller.partition(TOPIC).isr().size() == 1);
+        until(() -> controller.partition(TOPIC).isr().size() == 1);
         int leader = controller.partition(TOPIC).leader();
         assertThat(nodes.get(leader).consumed(key)).isEqualTo(sent);
         assertThat(nodes.get(leader).append(key, "refused", 30_000).error()).isEqualTo(Errors.KAFKA_STORAGE_ERROR);
 
         NODES.forEach(it -> nodes.get(it).disk().crowdBelow(Path.of("nothing")));
-        eventually(() -> controller.partition(TOPIC).isr().size() == 3);
+        until(() -> controller.partition(TOPIC).isr().size() == 3);
     }
 
     /** Not even a full disk is in the way of a reader of nothing. */
@@ -388,7 +388,7 @@ class CopyingTest {
 
         List<String> sent = append(1, key, 0, 1);
 
-        eventually(waiting::isComplete);
+        until(waiting::isComplete);
         assertThat(waiting.result().results().get(0).error()).isEqualTo(Errors.NONE);
         assertThat(nodes.get(1).consumed(key)).isEqualTo(sent);
     }
@@ -402,11 +402,11 @@ class CopyingTest {
         rot(1, key, "record 15");
         wire.join(3);
 
-        eventually(() -> controller.partition(TOPIC).leader() == 2);
-        eventually(() -> controller.partition(TOPIC).isr().size() == 3);
+        until(() -> controller.partition(TOPIC).leader() == 2);
+        until(() -> controller.partition(TOPIC).isr().size() == 3);
         crash(2);
-        eventually(() -> controller.partition(TOPIC).leader() == 1);
-        eventually(() -> nodes.get(1).consumed(key).equals(sent));
+        until(() -> controller.partition(TOPIC).leader() == 1);
+        until(() -> nodes.get(1).consumed(key).equals(sent));
     }
 
     /** Another partition of the same shard, in the other directory: node 1 goes on when this one's is lost. */
@@ -447,7 +447,7 @@ class CopyingTest {
         for (int i = from; i < to; i++) {
             String value = "record " + i;
             int sequence = i - from;
-            eventually(() -> nodes.get(leader)
+            until(() -> nodes.get(leader)
                             .append(key, value, producerId, sequence, 30_000)
                             .error()
                     == Errors.NONE);

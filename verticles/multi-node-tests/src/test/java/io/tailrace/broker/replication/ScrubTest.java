@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.replication;
 
-import static io.tailrace.broker.replication.Conditions.eventually;
+import static io.tailrace.broker.Eventually.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.controller.TestController;
@@ -60,13 +60,13 @@ class ScrubTest {
 
         turnABit(3, key);
 
-        eventually(() -> damage(3, key).isEmpty() && inSync(key) == 3);
+        until(() -> damage(3, key).isEmpty() && inSync(key) == 3);
         assertThat(controller.partition(key.topic()).leader()).isEqualTo(1);
         crash(1);
         crash(2);
         controller.fence(3, false);
-        eventually(() -> controller.partition(key.topic()).leader() == 3);
-        eventually(() -> nodes.get(3).consumed(key).equals(sent));
+        until(() -> controller.partition(key.topic()).leader() == 3);
+        until(() -> nodes.get(3).consumed(key).equals(sent));
     }
 
     /** No scrub reads the last segment; a start does. */
@@ -80,12 +80,12 @@ class ScrubTest {
 
         nodes.put(3, new TestNode(3, directory.resolve("node-3"), controller, wire));
 
-        eventually(() -> inSync(key) == 3);
+        until(() -> inSync(key) == 3);
         crash(1);
         crash(2);
         controller.fence(3, false);
-        eventually(() -> controller.partition(key.topic()).leader() == 3);
-        eventually(() -> nodes.get(3).consumed(key).equals(sent));
+        until(() -> controller.partition(key.topic()).leader() == 3);
+        until(() -> nodes.get(3).consumed(key).equals(sent));
     }
 
     @Test
@@ -96,8 +96,8 @@ class ScrubTest {
 
         turnABit(1, key);
 
-        eventually(() -> controller.partition(key.topic()).leader() == 2);
-        eventually(() -> damage(1, key).isEmpty() && inSync(key) == 3);
+        until(() -> controller.partition(key.topic()).leader() == 2);
+        until(() -> damage(1, key).isEmpty() && inSync(key) == 3);
         assertThat(nodes.get(2).consumed(key)).isEqualTo(sent);
     }
 
@@ -111,12 +111,12 @@ class ScrubTest {
         PartitionKey spoiled = topic("spoiled", NODES);
         PartitionKey sound = topic("sound", NODES);
         fill(spoiled);
-        eventually(() -> inSync(spoiled) == 3);
+        until(() -> inSync(spoiled) == 3);
         slow.scrub();
 
         turnABit(3, spoiled);
-        eventually(() -> inSync(spoiled) == 2);
-        eventually(() -> hasSome(3, spoiled));
+        until(() -> inSync(spoiled) == 2);
+        until(() -> hasSome(3, spoiled));
         fill(sound);
 
         assertThat(inSync(sound)).isEqualTo(3);
@@ -145,7 +145,7 @@ class ScrubTest {
         // Twice, so that a whole round was between.
         for (int i = 0; i < 2; i++) {
             turnABit(1, led);
-            eventually(() -> damage(1, led).isEmpty() && inSync(led) == 3);
+            until(() -> damage(1, led).isEmpty() && inSync(led) == 3);
         }
 
         assertThat(rot).isPresent();
@@ -166,11 +166,10 @@ class ScrubTest {
         for (int i = 0; i < 10; i++) {
             String value = i + "-".repeat(300_000);
             int sequence = i;
-            eventually(
-                    () -> nodes.get(1).append(key, value, 1, sequence, 30_000).error() == Errors.NONE);
+            until(() -> nodes.get(1).append(key, value, 1, sequence, 30_000).error() == Errors.NONE);
             sent.add(value);
         }
-        eventually(() -> controller.partition(key.topic()).replicas().stream().allMatch(node -> nodes.get(node)
+        until(() -> controller.partition(key.topic()).replicas().stream().allMatch(node -> nodes.get(node)
                 .described(key)
                 .filter(it -> it.logEndOffset() == 10)
                 .isPresent()));
