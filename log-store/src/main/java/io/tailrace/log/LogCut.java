@@ -70,10 +70,10 @@ record LogCut(LogState state, Staging staging) {
     }
 
     /** See {@link PartitionLog#deleteOldSegments}. */
-    int deleteOldSegments(long nowMs, long highWatermark) {
+    int deleteOldSegments(LogConfig.RetentionConfig retention, long nowMs, long highWatermark) {
         staging.requireEmpty();
         Segments segments = state.loaded().segments();
-        int dropped = RetentionPass.run(state, highWatermark, nowMs);
+        int dropped = RetentionPass.run(state, retention, highWatermark, nowMs);
         if (dropped > 0) {
             state.sizeBytes(segments.sizeBytes());
             long base = segments.first().baseOffset();

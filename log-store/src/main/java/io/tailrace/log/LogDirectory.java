@@ -117,16 +117,25 @@ final class LogDirectory {
      * may use half of that reserve, and coordinators three quarters.
      */
     boolean hasRoom(AppendOrigin origin, long nowMs) {
-        if (nowMs >= nextSpaceCheckMs || nextSpaceCheckMs - nowMs > SPACE_CHECK_MS) {
-            freeBytes = disk.usableBytes(path);
-            nextSpaceCheckMs = nowMs + SPACE_CHECK_MS;
-        }
         long floor =
                 switch (origin) {
                     case CLIENT, GATEWAY -> minFreeBytes;
                     case REPLICATION -> minFreeBytes / 2;
                     case COORDINATOR -> minFreeBytes / 4;
                 };
-        return freeBytes >= floor;
+        return freeBytes(nowMs) >= floor;
+    }
+
+    /** Returns true if less than four times the configured minimum is free. */
+    boolean isLow(long nowMs) {
+        return freeBytes(nowMs) / 4 < minFreeBytes;
+    }
+
+    private long freeBytes(long nowMs) {
+        if (nowMs >= nextSpaceCheckMs || nextSpaceCheckMs - nowMs > SPACE_CHECK_MS) {
+            freeBytes = disk.usableBytes(path);
+            nextSpaceCheckMs = nowMs + SPACE_CHECK_MS;
+        }
+        return freeBytes;
     }
 }

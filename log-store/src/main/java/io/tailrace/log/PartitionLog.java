@@ -94,6 +94,11 @@ public final class PartitionLog {
         return state.logDir().hasRoom(AppendOrigin.CLIENT, nowMs);
     }
 
+    /** Returns true if the log directory will soon reject producers. */
+    public boolean isDiskLow(long nowMs) {
+        return state.logDir().isLow(nowMs);
+    }
+
     /** Returns false after the log has failed, was found corrupt, or was deleted. */
     public boolean isOnline() {
         return state.fault() == null;
@@ -305,8 +310,12 @@ public final class PartitionLog {
 
     /** Applies retention by time, by size and by log start; never touches a segment that reaches above the high watermark. */
     public int deleteOldSegments(long nowMs, long highWatermark) {
+        return deleteOldSegments(config().retention(), nowMs, highWatermark);
+    }
+
+    int deleteOldSegments(LogConfig.RetentionConfig retention, long nowMs, long toExclusive) {
         state.shard().updateTime(nowMs);
-        return state.guarded(() -> cut.deleteOldSegments(nowMs, highWatermark));
+        return state.guarded(() -> cut.deleteOldSegments(retention, nowMs, toExclusive));
     }
 
     /** Returns true if the log is loaded. */

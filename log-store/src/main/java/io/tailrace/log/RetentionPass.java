@@ -17,7 +17,18 @@ final class RetentionPass {
     private RetentionPass() {}
 
     /** Returns the number of deleted segments. */
-    static int run(LogState log, long highWatermark, long nowMs) {
+    static int run(LogState log, LogConfig.RetentionConfig retention, long highWatermark, long nowMs) {
+        Segments segments = log.loaded().segments();
+        List<RetainedSegment> retained = describe(log, nowMs);
+        int count = RetentionPolicy.deletable(retained, retention, log.logStartOffset(), highWatermark, nowMs);
+        if (count == retained.size()) { // the active segment has expired too, so replace it with an empty one
+            segments.roll(segments.endOffset(), nowMs);
+        }
+        segments.dropOldest(count);
+        return count;
+    }
+
+    static List<RetainedSegment> describe(LogState log, long nowMs) {
         Segments segments = log.loaded().segments();
         List<RetainedSegment> retained = new ArrayList<>();
         for (int i = 0; i < segments.all().size(); i++) {
@@ -25,13 +36,7 @@ final class RetentionPass {
             retained.add(new RetainedSegment(
                     segment.baseOffset(), segments.upperBound(i), segment.sizeBytes(), newestMs(log, segment, nowMs)));
         }
-        int count = RetentionPolicy.deletable(
-                retained, log.config().retention(), log.logStartOffset(), highWatermark, nowMs);
-        if (count == retained.size()) { // the active segment has expired too, so replace it with an empty one
-            segments.roll(segments.endOffset(), nowMs);
-        }
-        segments.dropOldest(count);
-        return count;
+        return retained;
     }
 
     private static long newestMs(LogState log, Segment segment, long nowMs) {

@@ -21,7 +21,7 @@ import org.apache.kafka.common.utils.internals.CloseableIterator;
  * <p>A stored batch may be unchecked and malformed. The result is then the start of that batch, and the consumer deals
  * with it.
  */
-final class TimeSearch {
+public final class TimeSearch {
 
     private TimeSearch() {}
 
@@ -65,7 +65,8 @@ final class TimeSearch {
                 : firstAtOrAfter(segments, best.maxTimestampMs(), fromInclusive, Long.MAX_VALUE);
     }
 
-    private static Optional<TimestampedOffset> inBatch(
+    /** Returns the batch's first record in {@code [from, to)} whose timestamp is at least {@code timestampMs}. */
+    public static Optional<TimestampedOffset> inBatch(
             BatchHit hit, long timestampMs, long fromInclusive, long toExclusive) {
         MutableRecordBatch batch =
                 MemoryRecords.readableRecords(hit.bytes()).batches().iterator().next();

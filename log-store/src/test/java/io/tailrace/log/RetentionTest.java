@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.log.disk.SimDisk;
 import io.tailrace.log.producer.TransactionTerms;
+import io.tailrace.log.retention.RetainedSegment;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.record.internal.CompressionType;
@@ -50,6 +52,33 @@ class RetentionTest {
 
         assertThat(log.deleteOldSegments(1_200, 1)).isZero();
         assertThat(log.deleteOldSegments(1_201, 1)).isEqualTo(1);
+    }
+
+    @Test
+    void aTieredLogKeepsWhatIsNotUploadedAndWhatAProducerMayRetry() {
+        PartitionLog log = log("retention.bytes", "0", TopicSettings.INTERNAL_SEGMENT_BYTES, "100");
+        write(log, 0);
+        var retriable = Batches.idempotent(7, 0, 0, Batches.record(0, "k", "v"));
+        assertThat(log.append(retriable, 0, AppendOrigin.CLIENT, TransactionTerms.NONE, 0))
+                .isInstanceOf(AppendResult.Appended.class);
+        IntStream.range(0, 3).forEach(i -> write(log, i));
+
+        TieredSegments.deleteUploaded(log, 3, 5, TieredSegments.RETRY_WINDOW_MS);
+        assertThat(log.logStartOffset()).isEqualTo(1);
+        TieredSegments.deleteUploaded(log, 3, 5, TieredSegments.RETRY_WINDOW_MS + 1);
+        assertThat(log.logStartOffset()).isEqualTo(3);
+    }
+
+    @Test
+    void theBytesAfterAnUploadedOffsetCountOnce() {
+        PartitionLog log = log("retention.ms", "-1");
+        write(log, 1);
+        long uploadedBytes = log.sizeBytes();
+        write(log, 2);
+
+        assertThat(TieredSegments.from(log, 1, 0))
+                .containsExactly(new RetainedSegment(1, 2, log.sizeBytes() - uploadedBytes, 2));
+        assertThat(TieredSegments.from(log, 2, 0)).containsExactly(new RetainedSegment(2, 2, 0, 2));
     }
 
     @Test

@@ -219,7 +219,12 @@ public final class Broker {
                                         .map(ServerTls::toOptions)),
                         kafkaOverWebSockets(),
                         new GatewayDeployment.Telling(
-                                traffic, scrape, storage.space(), seat::conflict, metrics.gateway()))
+                                traffic,
+                                scrape,
+                                storage.space(),
+                                seat::conflict,
+                                core.tiering::problems,
+                                metrics.gateway()))
                 .onSuccess(port -> httpPort = port);
     }
 

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import io.tailrace.broker.backup.store.ObjectStore;
 import io.tailrace.broker.controller.MetaProperties;
 import io.tailrace.broker.replication.ReplicaTransport;
+import io.tailrace.broker.tiered.TieringRules;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
@@ -16,6 +18,11 @@ public interface ClusterLinks {
     MetadataLog metadataLog(MetaProperties directory);
 
     ReplicaTransport replicaTransport(Vertx vertx);
+
+    /** Opens a connection to the store of tiered topics. */
+    default ObjectStore remoteStore(Vertx vertx, TieringRules rules) {
+        return rules.address().open(vertx, rules.timeoutMs(), rules.spool());
+    }
 
     /** Returns the context on which the event bus receives from other nodes; empty for a single node. */
     Optional<Context> bus();

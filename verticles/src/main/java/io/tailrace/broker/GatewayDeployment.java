@@ -46,6 +46,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -98,7 +99,14 @@ final class GatewayDeployment {
             Scrape scrape,
             DiskSpace space,
             Supplier<Optional<String>> conflict,
-            GatewayMetrics gateway) {}
+            Supplier<List<String>> remoteProblems,
+            GatewayMetrics gateway) {
+        /** Blocks to check the disks. */
+        List<String> problems() {
+            return Stream.concat(space.look().stream(), remoteProblems.get().stream())
+                    .toList();
+        }
+    }
 
     /** @return the port in use, if any is */
     Future<OptionalInt> start(Peers peers, MetadataView metadata, Door door, KafkaWebSockets kafka, Telling telling) {
@@ -151,7 +159,7 @@ final class GatewayDeployment {
                         () -> telling.conflict()
                                 .get()
                                 .map(reason -> Future.<List<String>>failedFuture(new NotReadyException(reason)))
-                                .orElseGet(() -> vertx.executeBlocking(telling.space()::look, false)),
+                                .orElseGet(() -> vertx.executeBlocking(telling::problems, false)),
                         telling.gateway()));
         AtomicInteger bound = new AtomicInteger();
         DeploymentOptions options =

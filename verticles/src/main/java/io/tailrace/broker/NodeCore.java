@@ -73,6 +73,7 @@ public final class NodeCore {
     final NodeCalls calls;
     final NodeApis nodes;
     final NodeRegistry schemas;
+    final TieringDeployment tiering;
     final NodeMetrics metrics = new NodeMetrics();
 
     private final Vertx vertx;
@@ -127,12 +128,15 @@ public final class NodeCore {
         this.nodes = new NodeApis(config.node().id(), bus, calls);
         this.schemas = RegistryDeployment.of(vertx, config, bus, metadata, calls);
         this.backup = new BackupDeployment(vertx, config, bus, metadata, nodes);
+        this.tiering =
+                new TieringDeployment(vertx, config, links, bus, metadata, directories.disk(), metrics.registry());
     }
 
     /** Returns the components in the order of their start. Each may use those before it. */
     private List<Component> components() {
         StorageConfig storage = config.storage();
         return List.of(
+                tiering.downloads(),
                 storage(),
                 Component.starting("registration", () -> metadata.register(vertx)),
                 Component.verticles("replication", vertx, this::startReplication),
@@ -149,6 +153,7 @@ public final class NodeCore {
                         new ShareDeployment(vertx, config.node().id(), bus, metadata, live, nodes, calls)::start),
                 Component.verticle("transaction coordinators", vertx, this::transactions, new DeploymentOptions()),
                 Component.verticles("backup", vertx, deployed -> backup.start(metrics.registry(), deployed)),
+                tiering.uploads(),
                 Component.verticle("cleaner", vertx, this::cleaner, CleanerVerticle.options())
                         .onlyIf(storage.cleaner().isEnabled()),
                 Component.verticle("scrub", vertx, this::scrub, ScrubVerticle.options())
@@ -230,7 +235,8 @@ public final class NodeCore {
                 metadata.controller(),
                 metadata.incarnationId(),
                 metadata::inTouch,
-                new MovePace(config.node().id()));
+                new MovePace(config.node().id()),
+                tiering.store());
         List<Future<?>> started = new ArrayList<>();
         for (int shard = 0; shard < config.node().shards(); shard++) {
             PartitionLogVerticle log = new PartitionLogVerticle(shard, rules, shardPorts);

@@ -8,6 +8,7 @@ import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.KnownKeys;
 import io.tailrace.broker.config.ListenerAddress;
+import io.tailrace.broker.config.RemoteStorageKeys;
 import io.tailrace.broker.config.TlsConfig;
 import io.tailrace.broker.controller.CleanShutdown;
 import io.tailrace.broker.controller.ControlPlane;
@@ -194,7 +195,8 @@ final class NodeMetadata {
                         config.topics().partitions(),
                         config.topics().replicationFactor(),
                         config.topics().deletable()),
-                NodeFeatures.levels(config.node().stores()),
+                NodeFeatures.levels(
+                        config.node().stores(), RemoteStorageKeys.of(config).isPresent()),
                 Optional.of(Incarnation.of(
                         locked.directoryId(), ThreadLocalRandom.current().nextLong())),
                 new ControllerConfig.Liveness(

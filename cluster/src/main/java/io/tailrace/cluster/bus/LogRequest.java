@@ -30,6 +30,8 @@ public sealed interface LogRequest<R>
                 FollowerTurn,
                 DescribePartitions,
                 DescribeProducers,
+                DescribeSegments,
+                ReadForUpload,
                 FindCleanable,
                 TakeInCleaned,
                 FoundCorrupt,

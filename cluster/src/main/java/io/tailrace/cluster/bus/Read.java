@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param budget shared by all shards of one fetch
  * @param follower the replica that reads; null for a consumer
  * @param fromAnyReplica true if a follower may serve the read, up to its high watermark (KIP-392)
+ * @param acceptsDelay true if the reader repeats a read that returns no records although there are some, as Kafka's
+ *     consumers do. Other readers wait longer for the remote store, and then get an error
  */
 public record Read(
         Isolation isolation,
@@ -27,12 +29,13 @@ public record Read(
         ByteBudget budget,
         List<Part> parts,
         @Nullable Follower follower,
-        boolean fromAnyReplica)
+        boolean fromAnyReplica,
+        boolean acceptsDelay)
         implements LogRequest<Read.Reply> {
 
     /** Returns a copy with other parts. */
     public Read of(List<Part> others) {
-        return new Read(isolation, deadlineMs, gate, budget, others, follower, fromAnyReplica);
+        return new Read(isolation, deadlineMs, gate, budget, others, follower, fromAnyReplica, acceptsDelay);
     }
 
     /** Returns true if a follower reads in a session. */
@@ -42,7 +45,7 @@ public record Read(
 
     /** Creates a consumer's read from the leader. */
     public Read(Isolation isolation, long deadlineMs, ReadGate gate, ByteBudget budget, List<Part> parts) {
-        this(isolation, deadlineMs, gate, budget, parts, null, false);
+        this(isolation, deadlineMs, gate, budget, parts, null, false, false);
     }
 
     /**

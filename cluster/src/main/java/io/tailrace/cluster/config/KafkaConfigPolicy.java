@@ -5,6 +5,7 @@ import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.cluster.metadata.RemoteImage;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -83,11 +84,10 @@ public final class KafkaConfigPolicy implements ConfigPolicy {
     }
 
     private Outcome checkTopicAsAWhole(Map<String, String> overrides) {
-        if (Boolean.parseBoolean(overrides
-                .getOrDefault(TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG, "false")
-                .trim())) {
-            return Outcome.refused(
-                    Errors.INVALID_CONFIG, "remote.storage.enable must be false: this broker has no tiered storage");
+        Optional<String> tiering =
+                RemoteImage.isEnabled(overrides) ? RemoteStorageConfig.defect(node, overrides) : Optional.empty();
+        if (tiering.isPresent()) {
+            return Outcome.refused(Errors.INVALID_CONFIG, tiering.get());
         }
         long minLagMs = number(overrides, TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG);
         long maxLagMs = number(overrides, TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG);

@@ -4,6 +4,7 @@ package io.tailrace.cluster.config;
 import static io.tailrace.cluster.config.BrokerSynonym.hours;
 import static io.tailrace.cluster.config.BrokerSynonym.minutes;
 import static io.tailrace.cluster.config.BrokerSynonym.same;
+import static io.tailrace.cluster.config.RemoteStorageConfig.AS_RETENTION;
 import static org.apache.kafka.common.config.ConfigDef.Range.atLeast;
 import static org.apache.kafka.common.config.ConfigDef.Type.BOOLEAN;
 import static org.apache.kafka.common.config.ConfigDef.Type.LIST;
@@ -33,17 +34,12 @@ import org.apache.kafka.common.config.ConfigException;
  * key that supplies each default. {@link BrokerKeys} derives those broker keys from here, so the two always agree.
  *
  * <p><b>Where Tailrace differs from Kafka.</b> {@code flush.messages} defaults to 1, not to "never": a batch counts
- * when it is on disk. A topic or a broker opts out by setting a larger number. Tiered storage is not there: its keys
- * are known, so that tools that copy configurations work, but {@code remote.storage.enable=true} is refused
- * ({@link KafkaConfigPolicy}).
+ * when it is on disk. A topic or a broker opts out by setting a larger number.
  */
 public final class TopicConfigs {
 
     public static final String LEADER_THROTTLED_REPLICAS_CONFIG = "leader.replication.throttled.replicas";
     public static final String FOLLOWER_THROTTLED_REPLICAS_CONFIG = "follower.replication.throttled.replicas";
-
-    /** The value of a local retention key that means "the same as {@code retention.ms} or {@code retention.bytes}". */
-    private static final long AS_RETENTION = -2;
 
     /** The broker synonyms of each topic key, in order of precedence. The last one has the default. */
     private static final Map<String, List<BrokerSynonym>> SYNONYMS = Map.ofEntries(
@@ -149,31 +145,31 @@ public final class TopicConfigs {
                         BOOLEAN,
                         false,
                         null,
-                        "Tiered storage, which is not available here: only false is accepted.")
+                        "Whether old segments move to the remote store. Needs remote.storage.to on all nodes.")
                 .define(
                         REMOTE_LOG_COPY_DISABLE_CONFIG,
                         BOOLEAN,
                         false,
                         null,
-                        "Belongs to tiered storage, which is not available here.")
+                        "Whether a tiered topic stops uploading. Its records in the remote store stay readable.")
                 .define(
                         REMOTE_LOG_DELETE_ON_DISABLE_CONFIG,
                         BOOLEAN,
                         false,
                         null,
-                        "Belongs to tiered storage, which is not available here.")
+                        "Must be true to disable remote.storage.enable, which deletes the records in the remote store.")
                 .define(
                         REMOTE_COPY_LAG_MS_CONFIG,
                         LONG,
                         0L,
                         atLeast(-1),
-                        "Belongs to tiered storage, which is not available here.")
+                        "The age from which a segment of a tiered topic is uploaded. -1 means the same as local.retention.ms.")
                 .define(
                         REMOTE_COPY_LAG_BYTES_CONFIG,
                         LONG,
                         -1L,
                         atLeast(-1),
-                        "Belongs to tiered storage, which is not available here.")
+                        "A segment of a tiered topic is also uploaded once this many bytes follow it. -1 means the same as local.retention.bytes.")
                 .defineInternal(
                         LateSyncs.KEY,
                         BOOLEAN,
@@ -191,13 +187,13 @@ public final class TopicConfigs {
                         LONG,
                         AS_RETENTION,
                         atLeast(AS_RETENTION),
-                        "Belongs to tiered storage, which is not available here. -2 means the same as retention.ms.")
+                        "How long a tiered topic keeps uploaded segments on the nodes. -2 means the same as retention.ms.")
                 .define(
                         LOCAL_LOG_RETENTION_BYTES_CONFIG,
                         LONG,
                         AS_RETENTION,
                         atLeast(AS_RETENTION),
-                        "Belongs to tiered storage, which is not available here. -2 means the same as retention.bytes.")
+                        "How many bytes of a tiered partition stay on each of its nodes. -2 means the same as retention.bytes.")
                 .synonyms(SYNONYMS)
                 .build();
     }

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.controller;
 
+import static org.apache.kafka.common.config.TopicConfig.REMOTE_LOG_DELETE_ON_DISABLE_CONFIG;
+import static org.apache.kafka.common.config.TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG;
+
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.cluster.metadata.RemoteImage;
 import java.util.Map;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
@@ -18,20 +22,54 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
     /** @param overrides all that would be set on the target after the change */
     Outcome check(ConfigTarget target, Map<String, String> overrides, ClusterImage image) {
         Outcome values = policy.check(target, overrides);
-        boolean enablesLateSyncs = target.kind() == ConfigTarget.Kind.TOPIC
-                && LateSyncs.isOn(overrides)
-                && !LateSyncs.isOn(image.configs(target));
-        if (!values.isOk() || !enablesLateSyncs) {
+        if (!values.isOk() || target.kind() != ConfigTarget.Kind.TOPIC) {
             return values;
         }
-        if (Topic.isInternal(target.name()) || target.name().equals(SCHEMAS_TOPIC)) {
-            return refused("All replicas of the internal topic " + target.name() + " sync at once.");
-        }
-        Outcome nodes = features.checkNodes(LateSyncs.FEATURE, image);
-        return nodes.isOk() ? nodes : refused(nodes.message());
+        Outcome lateSyncs = checkLateSyncs(target, overrides, image);
+        return lateSyncs.isOk() ? checkRemoteStorage(target, overrides, image) : lateSyncs;
     }
 
-    private static Outcome refused(String reason) {
-        return Outcome.refused(Errors.INVALID_CONFIG, LateSyncs.KEY + " cannot be true. " + reason);
+    private Outcome checkLateSyncs(ConfigTarget topic, Map<String, String> overrides, ClusterImage image) {
+        if (!LateSyncs.isOn(overrides) || LateSyncs.isOn(image.configs(topic))) {
+            return Outcome.ok();
+        }
+        if (isInternal(topic)) {
+            return refused(LateSyncs.KEY, "All replicas of the internal topic " + topic.name() + " sync at once.");
+        }
+        Outcome nodes = features.checkNodes(LateSyncs.FEATURE, image);
+        return nodes.isOk() ? nodes : refused(LateSyncs.KEY, nodes.message());
+    }
+
+    private Outcome checkRemoteStorage(ConfigTarget topic, Map<String, String> overrides, ClusterImage image) {
+        boolean isEnabled = RemoteImage.isEnabled(overrides);
+        if (isEnabled == RemoteImage.isEnabled(image.configs(topic))) {
+            return Outcome.ok();
+        }
+        if (!isEnabled) {
+            return Boolean.parseBoolean(overrides
+                            .getOrDefault(REMOTE_LOG_DELETE_ON_DISABLE_CONFIG, "")
+                            .strip())
+                    ? Outcome.ok()
+                    : Outcome.refused(
+                            Errors.INVALID_CONFIG,
+                            "Disabling remote.storage.enable deletes the topic's records in the remote store. Confirm with"
+                                    + " remote.log.delete.on.disable=true, or keep them with remote.log.copy.disable=true.");
+        }
+        if (isInternal(topic)) {
+            return refused(
+                    REMOTE_LOG_STORAGE_ENABLE_CONFIG, "The internal topic " + topic.name() + " stays on the nodes.");
+        }
+        Outcome nodes = features.checkNodes(RemoteImage.FEATURE, image);
+        return nodes.isOk()
+                ? nodes
+                : refused(REMOTE_LOG_STORAGE_ENABLE_CONFIG, "Every node needs remote.storage.to. " + nodes.message());
+    }
+
+    private static boolean isInternal(ConfigTarget topic) {
+        return Topic.isInternal(topic.name()) || topic.name().equals(SCHEMAS_TOPIC);
+    }
+
+    private static Outcome refused(String key, String reason) {
+        return Outcome.refused(Errors.INVALID_CONFIG, key + " cannot be true. " + reason);
     }
 }

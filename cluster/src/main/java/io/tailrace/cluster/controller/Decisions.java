@@ -171,6 +171,8 @@ final class Decisions {
             case AlterCredentials it -> AccessChanges.alter(it, draft);
             case AlterQuotas it -> AccessChanges.alter(it, draft);
             case ControllerRequest.RaiseEpochs it -> EpochJumps.decide(it, draft);
+            case ControllerRequest.ClaimRemoteStore it -> RemoteChanges.claim(it, draft);
+            case ControllerRequest.ChangeRemoteLog it -> RemoteChanges.decide(it, draft);
             case ControllerRequest.ChangeMirror it -> {
                 replicas.placing(draft.image());
                 yield MirrorChanges.decide(it.change(), creation, new TopicIds(seed), draft);
@@ -296,6 +298,8 @@ final class Decisions {
             case AlterCredentials it -> false;
             case AlterQuotas it -> false;
             case ControllerRequest.RaiseEpochs it -> false;
+            case ControllerRequest.ClaimRemoteStore it -> false;
+            case ControllerRequest.ChangeRemoteLog it -> false;
             case ControllerRequest.ChangeMirror it -> false;
         };
     }

@@ -27,6 +27,7 @@ import org.apache.kafka.common.Uuid;
  * @param features finalised feature levels by name
  * @param nextProducerId the lowest producer id that no node was given yet
  * @param access rules and credentials
+ * @param remote the contents of the remote store
  */
 public record ClusterImage(
         String clusterId,
@@ -40,7 +41,38 @@ public record ClusterImage(
         Map<String, Map<String, String>> clientMetricsConfigs,
         Map<String, Short> features,
         long nextProducerId,
-        AccessImage access) {
+        AccessImage access,
+        RemoteImage remote) {
+
+    /** Creates the image of a cluster without tiered storage. */
+    public ClusterImage(
+            String clusterId,
+            long version,
+            int controllerId,
+            Map<String, TopicImage> topics,
+            Map<Uuid, String> topicNames,
+            Map<Integer, BrokerImage> brokers,
+            Map<String, Map<String, String>> brokerConfigs,
+            Map<String, Map<String, String>> groupConfigs,
+            Map<String, Map<String, String>> clientMetricsConfigs,
+            Map<String, Short> features,
+            long nextProducerId,
+            AccessImage access) {
+        this(
+                clusterId,
+                version,
+                controllerId,
+                topics,
+                topicNames,
+                brokers,
+                brokerConfigs,
+                groupConfigs,
+                clientMetricsConfigs,
+                features,
+                nextProducerId,
+                access,
+                RemoteImage.EMPTY);
+    }
 
     /** Returns an image without controller, nodes or topics. */
     public static ClusterImage empty(String clusterId) {
@@ -108,7 +140,8 @@ public record ClusterImage(
                 clientMetricsConfigs,
                 features,
                 nextProducerId,
-                access);
+                access,
+                remote);
     }
 
     /** Returns the dynamic configs of a target; empty if it has none or does not exist. */

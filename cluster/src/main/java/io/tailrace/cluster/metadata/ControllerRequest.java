@@ -302,6 +302,17 @@ public sealed interface ControllerRequest {
     /** Answered by {@link ControllerReply.Done}. */
     record ChangeMirror(MirrorChange change) implements ControllerRequest {}
 
+    /** Names the cluster's folder in the remote store, unless it has one. Answered by {@link ControllerReply.Done}. */
+    record ClaimRemoteStore(Uuid storeId) implements ControllerRequest {}
+
+    /**
+     * Answered by {@link ControllerReply.Done}.
+     *
+     * @param leaderEpoch the sender's, which must be the partition's current one
+     */
+    record ChangeRemoteLog(Uuid topicId, int partition, int leaderEpoch, RemoteChange change)
+            implements ControllerRequest {}
+
     /** Creates ACLs; those that already exist are ignored. Answered by {@link ControllerReply.Done}. */
     record CreateAcls(List<Acl> acls) implements ControllerRequest {
         public CreateAcls {

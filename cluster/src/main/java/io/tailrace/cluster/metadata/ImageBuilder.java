@@ -18,6 +18,8 @@ import io.tailrace.cluster.metadata.MetadataRecord.PartitionChanged;
 import io.tailrace.cluster.metadata.MetadataRecord.PartitionsAdded;
 import io.tailrace.cluster.metadata.MetadataRecord.ProducerIdsAllocated;
 import io.tailrace.cluster.metadata.MetadataRecord.QuotaChanged;
+import io.tailrace.cluster.metadata.MetadataRecord.RemoteLogChanged;
+import io.tailrace.cluster.metadata.MetadataRecord.RemoteStoreClaimed;
 import io.tailrace.cluster.metadata.MetadataRecord.TopicCreated;
 import io.tailrace.cluster.metadata.MetadataRecord.TopicDeleted;
 import java.util.Collections;
@@ -25,6 +27,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
@@ -55,6 +58,8 @@ public final class ImageBuilder {
     private long nextProducerId;
     private PersistentMap<String, Map<String, String>> credentials;
     private PersistentMap<QuotaEntity, Map<String, Double>> quotas;
+    private Optional<Uuid> storeId;
+    private PersistentMap<Uuid, Map<Integer, RemoteLog>> remoteLogs;
 
     /** Copied on the first change. */
     private Set<Acl> acls;
@@ -74,6 +79,8 @@ public final class ImageBuilder {
         credentials = PersistentMap.of(base.access().credentials());
         quotas = PersistentMap.of(base.access().quotas());
         acls = base.access().acls();
+        storeId = base.remote().storeId();
+        remoteLogs = PersistentMap.of(base.remote().logs());
     }
 
     public static ImageBuilder from(ClusterImage base) {
@@ -118,6 +125,8 @@ public final class ImageBuilder {
             case AclCreated it -> changedAcls().add(it.acl());
             case AclDeleted it -> changedAcls().remove(it.acl());
             case QuotaChanged it -> change(it);
+            case RemoteStoreClaimed it -> storeId = Optional.of(it.storeId());
+            case RemoteLogChanged it -> change(it);
             case CredentialChanged it ->
                 credentials = merged(
                         credentials,
@@ -148,7 +157,8 @@ public final class ImageBuilder {
                 clientMetricsConfigs,
                 features,
                 nextProducerId,
-                access());
+                access(),
+                new RemoteImage(storeId, remoteLogs));
     }
 
     /** Returns the previous object if no ACL, credential or quota changed. */
@@ -164,6 +174,12 @@ public final class ImageBuilder {
         Map<String, Double> now = new TreeMap<>(quotas.getOrDefault(it.entity(), Map.of()));
         it.value().ifPresentOrElse(value -> now.put(it.key(), value), () -> now.remove(it.key()));
         quotas = now.isEmpty() ? quotas.without(it.entity()) : quotas.with(it.entity(), Map.copyOf(now));
+    }
+
+    private void change(RemoteLogChanged it) {
+        Uuid id = topic(it.topicId()).id();
+        remoteLogs = remoteLogs.with(
+                id, PersistentMap.of(remoteLogs.getOrDefault(id, Map.of())).with(it.partition(), it.log()));
     }
 
     private Set<Acl> changedAcls() {
@@ -201,6 +217,7 @@ public final class ImageBuilder {
     private void delete(TopicDeleted it) {
         topics = topics.without(topic(it.id()).name());
         topicNames = topicNames.without(it.id());
+        remoteLogs = remoteLogs.without(it.id());
         drafts.remove(it.id());
     }
 
@@ -248,10 +265,11 @@ public final class ImageBuilder {
                 if (topic == null) {
                     throw new MetadataFormatException("there is no topic " + name + " to configure");
                 }
-                topics = topics.with(
-                        name,
-                        new TopicImage(
-                                name, topic.id(), topic.partitions(), merged(topic.configs(), it.set(), it.removed())));
+                Map<String, String> configs = merged(topic.configs(), it.set(), it.removed());
+                topics = topics.with(name, new TopicImage(name, topic.id(), topic.partitions(), configs));
+                if (!RemoteImage.isEnabled(configs)) {
+                    remoteLogs = remoteLogs.without(topic.id());
+                }
             }
             case BROKER -> brokerConfigs = merged(brokerConfigs, name, it.set(), it.removed());
             case GROUP -> groupConfigs = merged(groupConfigs, name, it.set(), it.removed());

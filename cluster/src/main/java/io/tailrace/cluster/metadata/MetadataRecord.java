@@ -106,4 +106,10 @@ public sealed interface MetadataRecord {
      * @param value empty deletes the quota
      */
     record QuotaChanged(QuotaEntity entity, String key, Optional<Double> value) implements MetadataRecord {}
+
+    /** Names the cluster's folder in the remote store, once and for ever. */
+    record RemoteStoreClaimed(Uuid storeId) implements MetadataRecord {}
+
+    /** Replaces a partition's remote log. It ends with its topic, or when {@code remote.storage.enable} becomes false. */
+    record RemoteLogChanged(Uuid topicId, int partition, RemoteLog log) implements MetadataRecord {}
 }

@@ -23,7 +23,7 @@ public final class HighWatermark {
     }
 
     /** Raises the high watermark. Returns true if it changed. */
-    boolean advanceTo(long candidate) {
+    public boolean advanceTo(long candidate) {
         if (candidate <= offset) {
             return false;
         }

@@ -8,6 +8,7 @@ import io.tailrace.cluster.metadata.ConfigTarget.Kind;
 import io.tailrace.cluster.metadata.Outcome;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -46,13 +47,38 @@ class KafkaConfigPolicyTest {
         assertTopic(
                 "remote.storage.enable",
                 "true",
-                "remote.storage.enable must be false: this broker has no tiered storage");
+                "remote.storage.enable must be false: set remote.storage.to on all nodes first");
         assertTopic(
                 "leader.replication.throttled.replicas",
                 "a",
                 "Invalid value [a] for configuration leader.replication.throttled.replicas: "
                         + "leader.replication.throttled.replicas must be the literal '*' or a list of replicas in the "
                         + "following format: [partitionId]:[brokerId],[partitionId]:[brokerId],...");
+    }
+
+    @Test
+    void rejectsContradictorySettingsOfATieredTopic() {
+        assertThat(tiered().isOk()).isTrue();
+        assertThat(tiered("retention.ms", "-1", "local.retention.ms", "5").isOk())
+                .isTrue();
+        assertThat(tiered("remote.log.copy.disable", "true").isOk()).isTrue();
+        assertThat(tiered("cleanup.policy", "delete,compact").message()).contains("cleanup.policy=compact");
+        assertThat(tiered("retention.ms", "5", "local.retention.ms", "6").message())
+                .isEqualTo("local.retention.ms (6) must not be greater than retention.ms (5)");
+        assertThat(tiered("retention.bytes", "5", "local.retention.bytes", "-1").message())
+                .contains("local.retention.bytes (-1)");
+        assertThat(tiered("remote.log.copy.disable", "true", "local.retention.ms", "5")
+                        .message())
+                .contains("must be -2 or equal");
+    }
+
+    private static Outcome tiered(String... settings) {
+        Map<String, String> overrides = new HashMap<>(Map.of("remote.storage.enable", "true"));
+        for (int i = 0; i < settings.length; i += 2) {
+            overrides.put(settings[i], settings[i + 1]);
+        }
+        return new KafkaConfigPolicy(BROKER, Map.of("remote.storage.to", "/store"))
+                .check(ConfigTarget.topic("t"), overrides);
     }
 
     /** The names come from Kafka's own classes, so that a newer version shows what is missing. */

@@ -278,6 +278,18 @@ public final class ProducerStates {
         return forgetIf(producer -> isExpired(producer, nowMs));
     }
 
+    /**
+     * Returns the lowest last offset of the producers that wrote since then, or {@link Long#MAX_VALUE}. Producers that
+     * have ended a transaction do not count, because their coordinator rejects a late retry.
+     */
+    public long firstRetriableOffset(long sinceMs) {
+        return producers.values().stream()
+                .filter(it -> it.hasBatch() && it.heardMs() >= sinceMs && it.coordinatorEpoch() < 0)
+                .mapToLong(ProducerState::lastOffset)
+                .min()
+                .orElse(Long.MAX_VALUE);
+    }
+
     /** Returns when each producer without an open transaction last wrote. */
     public LongStream evictableWritesMs() {
         return producers.values().stream()

@@ -30,13 +30,13 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 /** A backup in a directory, and what tests do with it. */
-record Backups(Path place) {
+public record Backups(Path place) {
 
     static final String SECRET = "the secret of the tests";
     static final Duration PATIENCE = Duration.ofSeconds(90);
 
     /** For a node that writes here; {@code more} are pairs of key and value. */
-    String[] settings(String... more) {
+    public String[] settings(String... more) {
         Stream<String> own = Stream.of(
                 "backup.to",
                 place.toString(),
@@ -69,7 +69,7 @@ record Backups(Path place) {
     }
 
     /** Waits for a point that has all that happened until now. The next one may have begun earlier, so it takes two. */
-    Instant awaitPoint() {
+    public Instant awaitPoint() {
         Instant now = Instant.now();
         return await().atMost(PATIENCE)
                 .pollInterval(Duration.ofMillis(20))
@@ -78,7 +78,7 @@ record Backups(Path place) {
     }
 
     /** Runs {@code tailrace restore} for a node with this directory, and returns what it prints, or its error. */
-    String restore(Path data, String... words) {
+    public String restore(Path data, String... words) {
         List<String> all = new ArrayList<>(List.of("restore", "-o", "log.dirs=" + data));
         if (!List.of(words).contains("--from")) {
             all.addAll(List.of("--from", place.toString()));

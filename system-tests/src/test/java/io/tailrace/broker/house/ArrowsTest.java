@@ -82,6 +82,7 @@ final class ArrowsTest {
             "backup.format",
             "backup.restore",
             "backup",
+            "tiered",
             "mirror",
             "schemas",
             "config",

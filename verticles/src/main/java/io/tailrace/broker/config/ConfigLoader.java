@@ -143,6 +143,7 @@ public final class ConfigLoader {
         checkNames(settings);
         StorageConfig storage = StorageConfig.from(settings);
         BackupKeys.from(settings, storage);
+        RemoteStorageKeys.check(settings, storage);
         ListenersConfig listeners = ListenersConfig.from(settings);
         HttpConfig http = HttpConfig.from(settings, listeners.bound());
         List<ListenerAddress> all = new ArrayList<>(listeners.bound());

@@ -53,7 +53,7 @@ final class ForeignKeys {
                     "nodes find and reach one another in another way"),
             Family.of("(group|share|streams)\\..*|offsets\\..*", "this part of group coordination is not supported"),
             Family.of("transaction.*|transactional.*|producer\\.id\\..*", "this part of transactions is not supported"),
-            Family.of("remote\\..*|rlmm\\..*", "there is no tiered storage"),
+            Family.of("remote\\..*|rlmm\\..*", "tiered storage needs only remote.storage.to"),
             Family.of(
                     "metrics?\\..*|kafka\\.metrics\\..*|auto\\.include\\.jmx\\.reporter|telemetry\\..*|client\\.metrics\\..*",
                     "metrics are served at /metrics, and by JMX if JMX_PORT is set"),

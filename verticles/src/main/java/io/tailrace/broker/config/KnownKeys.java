@@ -32,6 +32,7 @@ public final class KnownKeys {
             new Section("Transactions and idempotent producers", TransactionConfig.KEYS),
             new Section("Fetching", FetchConfig.KEYS),
             new Section("Metadata", MetadataConfig.KEYS),
+            new Section("Tiered storage", RemoteStorageKeys.KEYS),
             new Section("Backup", BackupKeys.KEYS),
             new Section("Other nodes", ClusterConfig.KEYS),
             new Section("HTTP", HttpConfig.KEYS),

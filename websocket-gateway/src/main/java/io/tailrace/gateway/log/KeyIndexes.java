@@ -212,6 +212,7 @@ public final class KeyIndexes {
     private void resetIfStale(int node, DescribePartitions.Partition log) {
         Follower follower = open.get(log.key());
         if (follower != null
+                && !metadata.image().remote().logs().containsKey(log.key().topicId()) // the size is only the local part
                 && log.key()
                         .in(metadata.image())
                         .filter(it -> it.leader() == node)

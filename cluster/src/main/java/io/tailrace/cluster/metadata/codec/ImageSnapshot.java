@@ -16,6 +16,8 @@ import io.tailrace.cluster.metadata.MetadataRecord.CredentialChanged;
 import io.tailrace.cluster.metadata.MetadataRecord.FeatureChanged;
 import io.tailrace.cluster.metadata.MetadataRecord.ProducerIdsAllocated;
 import io.tailrace.cluster.metadata.MetadataRecord.QuotaChanged;
+import io.tailrace.cluster.metadata.MetadataRecord.RemoteLogChanged;
+import io.tailrace.cluster.metadata.MetadataRecord.RemoteStoreClaimed;
 import io.tailrace.cluster.metadata.MetadataRecord.TopicCreated;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -70,6 +72,9 @@ public final class ImageSnapshot {
                 .sorted(Comparator.comparing(it -> it.getKey().toString()))
                 .forEach(it -> new TreeMap<>(it.getValue())
                         .forEach((key, value) -> records.add(new QuotaChanged(it.getKey(), key, Optional.of(value)))));
+        image.remote().storeId().ifPresent(id -> records.add(new RemoteStoreClaimed(id)));
+        new TreeMap<>(image.remote().logs()).forEach((topicId, logs) -> new TreeMap<>(logs)
+                .forEach((partition, log) -> records.add(new RemoteLogChanged(topicId, partition, log))));
         return records;
     }
 

@@ -21,6 +21,8 @@ import io.tailrace.cluster.metadata.MetadataRecord.PartitionChanged;
 import io.tailrace.cluster.metadata.MetadataRecord.PartitionsAdded;
 import io.tailrace.cluster.metadata.MetadataRecord.ProducerIdsAllocated;
 import io.tailrace.cluster.metadata.MetadataRecord.QuotaChanged;
+import io.tailrace.cluster.metadata.MetadataRecord.RemoteLogChanged;
+import io.tailrace.cluster.metadata.MetadataRecord.RemoteStoreClaimed;
 import io.tailrace.cluster.metadata.MetadataRecord.TopicCreated;
 import io.tailrace.cluster.metadata.MetadataRecord.TopicDeleted;
 import io.tailrace.cluster.metadata.PartitionImage;
@@ -59,6 +61,8 @@ import org.apache.kafka.common.resource.ResourceType;
  *   31  AclDeleted             acl
  *   40  CredentialChanged      user text, mechanism text, is there u8, credential text if so
  *   50  QuotaChanged           user: is there u8, text if so, client id: the same, key text, value: is there u8, bits of a double if so
+ *   60  RemoteStoreClaimed     store id uuid
+ *   61  RemoteLogChanged       topic id uuid, index varint, remote log
  *
  * configs   := count, { key text, value text }*                 sorted by key
  * acl       := resource type u8, pattern type u8, name text, principal text, host text, operation u8, permission u8    Kafka's codes
@@ -67,6 +71,9 @@ import org.apache.kafka.common.resource.ResourceType;
  *              0x20 leader varint                               absent: the first replica
  *              0x40 leader epoch uvarint, partition epoch uvarint      absent: both 0
  *              0x80 late replicas, a list                       absent: none
+ * remote log := generation uvarint, start offset uvarint, end offset uvarint, last epoch varint, spans
+ * spans     := count, { level u8, start offset uvarint, offsets uvarint, bytes uvarint, greatest timestamp varint,
+ *              leader epoch varint, nonce i64, record bytes varint, index bytes varint }*
  * list      := count, varint*     text := bytes uvarint, UTF-8     uuid := 16 bytes, big-endian     count := uvarint
  * uvarint   := base 128, least significant group first     varint := zigzag, then uvarint
  * </pre>
@@ -75,7 +82,7 @@ import org.apache.kafka.common.resource.ResourceType;
  *
  * <p><b>Evolution.</b> A type or version that this program does not know is refused: an image that skipped a record
  * would be wrong. A body is changed by raising its version. Types are never reused; 30 to 39 are set aside for access
- * control, 40 to 49 for credentials and delegation tokens, 50 to 59 for quotas.
+ * control, 40 to 49 for credentials and delegation tokens, 50 to 59 for quotas, 60 to 69 for tiered storage.
  */
 public final class MetadataRecordCodec {
 
@@ -240,6 +247,16 @@ public final class MetadataRecordCodec {
                 it.value().ifPresent(value -> out.i64(Double.doubleToLongBits(value)));
                 yield 50;
             }
+            case RemoteStoreClaimed it -> {
+                out.uuid(it.storeId());
+                yield 60;
+            }
+            case RemoteLogChanged it -> {
+                out.uuid(it.topicId());
+                out.varint(it.partition());
+                RemoteLogCodec.write(it.log(), out);
+                yield 61;
+            }
         };
     }
 
@@ -272,6 +289,8 @@ public final class MetadataRecordCodec {
                         new QuotaEntity(readMaybe(in), readMaybe(in)),
                         in.text(),
                         in.u8() != 0 ? Optional.of(Double.longBitsToDouble(in.i64())) : Optional.empty());
+            case 60 -> new RemoteStoreClaimed(in.uuid());
+            case 61 -> new RemoteLogChanged(in.uuid(), in.varint32(), RemoteLogCodec.read(in));
             default ->
                 throw new MetadataFormatException("metadata record of unknown type " + type
                         + "; it may have been written by a newer version of this program");

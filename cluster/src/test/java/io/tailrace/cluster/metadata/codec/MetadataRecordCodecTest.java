@@ -27,6 +27,8 @@ import io.tailrace.cluster.metadata.MetadataRecord.QuotaChanged;
 import io.tailrace.cluster.metadata.MetadataRecord.TopicCreated;
 import io.tailrace.cluster.metadata.MetadataRecord.TopicDeleted;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.metadata.RemoteSpan;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -56,6 +58,8 @@ class MetadataRecordCodecTest {
             AclOperation.READ,
             AclPermissionType.DENY);
 
+    private static final RemoteLog REMOTE = new RemoteLog(
+            9, 12, 20, 4, List.of(new RemoteSpan(1, 10, 20, 300, 5, new RemoteSpan.ObjectRef(6, -2, 7, 8))));
     private static final List<MetadataRecord> SAMPLES = List.of(
             new ClusterFormed("cluster-ä"),
             new BrokerRegistered(
@@ -88,6 +92,8 @@ class MetadataRecordCodecTest {
             new ConfigChanged(ConfigTarget.group("g"), Map.of(), List.of()),
             new FeatureChanged("metadata.version", (short) -1),
             new ProducerIdsAllocated(-1, -1, Long.MAX_VALUE),
+            new MetadataRecord.RemoteStoreClaimed(ID),
+            new MetadataRecord.RemoteLogChanged(ID, 3, REMOTE),
             new AclCreated(ACL),
             new AclDeleted(ACL),
             new CredentialChanged("alice", "SCRAM-SHA-256", Optional.of("salt=…")),
@@ -121,6 +127,15 @@ class MetadataRecordCodecTest {
         assertThat(HexFormat.of().formatHex(record))
                 .isEqualTo("0a" + "00" + "1b" + "0174" + "0000000000000001" + "0000000000000002" + "01016b0176" + "01"
                         + "000102");
+    }
+
+    @Test
+    void writesARemoteLogAsTheFormatSays() {
+        byte[] record = MetadataRecordCodec.encode(new MetadataRecord.RemoteLogChanged(new Uuid(1, 2), 3, REMOTE));
+
+        assertThat(HexFormat.of().formatHex(record))
+                .isEqualTo("3d0027" + "0000000000000001" + "0000000000000002" + "06" + "090c1408" + "01"
+                        + "010a0aac020a" + "0c" + "fffffffffffffffe" + "0e10");
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.RemoteImage;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SortedMap;
@@ -44,7 +45,15 @@ public final class NodeFeatures {
      * @param stores false for a node that stores no partitions
      */
     public static Map<String, FeatureLevels> levels(boolean stores) {
+        return levels(stores, false);
+    }
+
+    /** @param hasRemoteStore whether this node can read tiered topics */
+    public static Map<String, FeatureLevels> levels(boolean stores, boolean hasRemoteStore) {
         Map<String, FeatureLevels> all = new HashMap<>(LEVELS);
+        if (hasRemoteStore) {
+            all.put(RemoteImage.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
+        }
         all.put(MirrorState.FEATURE, new FeatureLevels((short) 0, MirrorState.SEALED_LOGINS, (short) 0));
         all.put(MirrorState.MARKS_FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         all.put(LateSyncs.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));

@@ -102,7 +102,7 @@ class NewLeaderTest {
         Read.Follower follower =
                 new Read.Follower(2, controller.image().brokers().get(2).epoch(), null);
         List<Read.Part> parts = List.of(new Read.Part(key, 1, 1, 1, 0, 0, 0));
-        Read fetch = new Read(Isolation.LOG_END, 0, new ReadGate(0), new ByteBudget(1), parts, follower, false);
+        Read fetch = new Read(Isolation.LOG_END, 0, new ReadGate(0), new ByteBudget(1), parts, follower, false, false);
         assertThat(TestNode.await(ports.bus().ask(node.shardOf(key), fetch)).results())
                 .extracting(Read.Result::error)
                 .containsExactly(Errors.NONE);

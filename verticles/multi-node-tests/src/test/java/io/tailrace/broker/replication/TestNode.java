@@ -105,7 +105,8 @@ final class TestNode implements AutoCloseable {
                 controller,
                 incarnation,
                 () -> inTouch,
-                new MovePace(id));
+                new MovePace(id),
+                Optional.empty());
         for (int shard = 0; shard < SHARDS; shard++) {
             deployed.add(await(vertx.deployVerticle(
                     new PartitionLogVerticle(shard, rules, ports), PartitionLogVerticle.options(shard))));
@@ -288,7 +289,8 @@ final class TestNode implements AutoCloseable {
                 new ByteBudget(1 << 20),
                 List.of(new Read.Part(partition, offset, 1 << 20, -1, -1)),
                 null,
-                fromAnyReplica);
+                fromAnyReplica,
+                false);
     }
 
     /** Where the log and the high watermark are; empty while the partition is not on disk here. */

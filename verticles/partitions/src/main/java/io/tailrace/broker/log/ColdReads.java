@@ -23,13 +23,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
-import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Answers the reads of a shard without waiting for the disk (docs/decisions/0044). A read of {@link RecentWrites} is
  * answered at once. For any other, the {@link PageLoader} first brings index and records into the page cache. The shard
- * then checks the read again, because the log may have changed.
+ * then checks the read again, because the log may have changed. Records of the remote store are downloaded last.
  */
 final class ColdReads {
 
@@ -51,6 +50,7 @@ final class ColdReads {
     private final PartitionReader reader;
     private final RecentWrites recent;
     private final PageLoader loader;
+    private final RemoteReads remote;
     private final Shard shard;
     private final Set<Future<Void>> loading = new HashSet<>();
 
@@ -60,12 +60,14 @@ final class ColdReads {
             PartitionReader reader,
             RecentWrites recent,
             PageLoader loader,
+            RemoteReads remote,
             Shard shard) {
         this.context = context;
         this.replies = replies;
         this.reader = reader;
         this.recent = recent;
         this.loader = loader;
+        this.remote = remote;
         this.shard = shard;
     }
 
@@ -89,23 +91,28 @@ final class ColdReads {
         BitSet postponed = new BitSet(0);
         long budget = request.budget().remaining();
         boolean hasUnloaded = false;
+        int downloads = 0;
         for (int i = 0; i < hosted.length; i++) {
             HostedPartition partition = hosted[i];
             Read.Part part = request.parts().get(i);
             if (partition == null
                     || !(verdicts[i] instanceof ReadVerdict.Served)
-                    || recent.contains(partition.tail(), part.fetchOffset())) {
+                    || (verdicts[i] != ReadVerdict.Served.FROM_THE_STORE
+                            && recent.contains(partition.tail(), part.fetchOffset()))) {
                 continue;
             }
             long bytes = reader.availableBytes(partition, part, request.isolation());
             if (bytes == 0) {
                 continue;
             }
-            if (!pages.isEmpty() && (budget == 0 || pages.size() >= MAX_COLD_PARTS)) {
+            int coldParts = pages.size() + downloads;
+            if (coldParts > 0 && (budget == 0 || coldParts >= MAX_COLD_PARTS)) {
                 postponed.set(i);
                 continue;
             }
-            if (mayLoadLogs && !partition.log().isInMemory()) {
+            if (verdicts[i] == ReadVerdict.Served.FROM_THE_STORE) {
+                downloads++;
+            } else if (mayLoadLogs && !partition.log().isInMemory()) {
                 hasUnloaded = true;
                 Prefetches.ofUnloaded(partition.log()).ifPresent(pages::add);
             } else {
@@ -116,7 +123,7 @@ final class ColdReads {
             budget = Math.max(0, budget - bytes);
         }
         if (pages.isEmpty()) {
-            replies.reply(call, reader.read(request, hosted, verdicts, postponed));
+            downloadAndReply(call, request, hosted, verdicts, postponed);
             return;
         }
         boolean repeats = hasUnloaded;
@@ -125,9 +132,44 @@ final class ColdReads {
             if (repeats) {
                 answer(call, request, hosted, verdicts, false);
             } else {
-                replies.reply(call, reader.read(request, hosted, verdicts, postponed));
+                downloadAndReply(call, request, hosted, verdicts, postponed);
             }
         });
+    }
+
+    private void downloadAndReply(
+            Call<?> call, Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts, BitSet postponed) {
+        BitSet parts = new BitSet(0);
+        for (int i = 0; i < hosted.length; i++) {
+            if (verdicts[i] == ReadVerdict.Served.FROM_THE_STORE
+                    && !postponed.get(i)
+                    && !request.parts().get(i).isHeldBack()) {
+                parts.set(i);
+            }
+        }
+        if (parts.isEmpty()) {
+            replies.reply(call, reader.read(request, hosted, verdicts, postponed, RemoteReads.Downloads.NONE));
+            return;
+        }
+        Future<RemoteReads.Downloads> downloads = remote.download(request, hosted, parts);
+        resumeAfter(downloads, call, () -> {
+            try {
+                judgeAgain(request, hosted, verdicts);
+                replies.reply(call, reader.read(request, hosted, verdicts, postponed, downloads.result()));
+            } finally {
+                downloads.result().release();
+            }
+        });
+    }
+
+    /** Replies with the results of the local logs, or of the remote store where a search by time leads there. */
+    void afterSearch(Call<?> call, ListOffsets request, List<ListOffsets.Result> local) {
+        Future<ListOffsets.Reply> found = remote.search(request, local, shard::find);
+        if (found.isComplete()) {
+            replies.reply(call, found.result());
+        } else {
+            resumeAfter(found, call, () -> replies.reply(call, found.result()));
+        }
     }
 
     /** Runs {@code search} on the shard when the pages for the request's searches by time are loaded. */
@@ -141,8 +183,9 @@ final class ColdReads {
     private List<Prefetch> pagesOf(ListOffsets request, BiFunction<PartitionLog, Long, Optional<Prefetch>> find) {
         List<Prefetch> pages = new ArrayList<>(0);
         for (ListOffsets.Part part : request.parts()) {
-            boolean searches = part.timestamp() >= 0 || part.timestamp() == ListOffsetsRequest.MAX_TIMESTAMP;
-            HostedPartition partition = searches && pages.size() < MAX_COLD_PARTS ? shard.find(part.partition()) : null;
+            HostedPartition partition = Lookups.isSearch(part.timestamp()) && pages.size() < MAX_COLD_PARTS
+                    ? shard.find(part.partition())
+                    : null;
             if (partition != null) {
                 add(pages, () -> find.apply(partition.log(), part.timestamp()));
             }
@@ -162,23 +205,26 @@ final class ColdReads {
     private void load(Call<?> call, List<Prefetch> pages, Runnable next) {
         if (pages.isEmpty()) {
             next.run();
-            return;
+        } else {
+            resumeAfter(loader.load(pages), call, next);
         }
+    }
+
+    private void resumeAfter(Future<?> work, Call<?> call, Runnable next) {
         Promise<Void> resumed = Promise.promise();
         loading.add(resumed.future());
-        loader.load(pages)
-                .onComplete(loaded -> context.runOnContext(ignored -> {
-                    try {
-                        next.run();
-                    } catch (RuntimeException bug) {
-                        replies.fail(call, bug);
-                        throw bug;
-                    } finally {
-                        shard.endTurn();
-                        loading.remove(resumed.future());
-                        resumed.complete();
-                    }
-                }));
+        work.onComplete(loaded -> context.runOnContext(ignored -> {
+            try {
+                next.run();
+            } catch (RuntimeException bug) {
+                replies.fail(call, bug);
+                throw bug;
+            } finally {
+                shard.endTurn();
+                loading.remove(resumed.future());
+                resumed.complete();
+            }
+        }));
     }
 
     private void judgeAgain(Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts) {
@@ -195,6 +241,7 @@ final class ColdReads {
 
     /** Completes when all reads are answered. No further read may begin. */
     Future<?> close() {
+        remote.close();
         if (loading.isEmpty()) {
             loader.close();
             return Future.succeededFuture();

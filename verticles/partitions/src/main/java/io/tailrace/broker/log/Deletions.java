@@ -3,24 +3,35 @@ package io.tailrace.broker.log;
 
 import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
+import io.tailrace.broker.controller.ControllerClient;
 import io.tailrace.cluster.bus.DeleteRecords;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.RemoteChange;
+import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.log.disk.StorageException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.function.Predicate;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Requests to delete the first records of partitions (KIP-107). The leader raises the start of its log at once; the request is answered when every
  * replica that lives has raised its own too, so that what was deleted is not to be had again when another one leads.
+ *
+ * <p>The start of a tiered partition is in the metadata, so the request also waits for the controller.
  *
  * <p>As in Kafka, the request's timeout covers only the wait for other replicas, not the leader's own sync.
  *
  * <p>Few at a time: all that wait are looked at after each turn.
  */
 final class Deletions {
+    private static final Logger LOG = LoggerFactory.getLogger(Deletions.class);
 
     /** How long a request may wait for the leader's own sync after its timeout. */
     private static final long MAX_SYNC_WAIT_MS = 30_000;
@@ -34,6 +45,7 @@ final class Deletions {
         private final @Nullable HostedPartition[] waiting;
 
         private final long[] targets;
+        private final BitSet tiered = new BitSet(0);
 
         /** True after the request's timeout, when it waits only for the leader's sync. */
         private boolean isOverdue;
@@ -51,7 +63,7 @@ final class Deletions {
             for (int part = 0; part < waiting.length; part++) {
                 HostedPartition partition = waiting[part];
                 if (partition != null) {
-                    results[part] = progress(partition, targets[part]);
+                    results[part] = progress(partition, targets[part], tiered.get(part));
                     if (results[part].error() == Errors.REQUEST_TIMED_OUT) {
                         decided &= isOverdue && partition.log().isStartDurable();
                     } else {
@@ -82,9 +94,11 @@ final class Deletions {
     private final Replies replies;
     private final DeadlineWheel deadlines;
     private final LeaderHost leaders;
+    private final ControllerClient controller;
     private final List<Pending> pending = new ArrayList<>();
 
-    Deletions(Replies replies, DeadlineWheel deadlines, LeaderHost leaders) {
+    Deletions(Replies replies, DeadlineWheel deadlines, LeaderHost leaders, ControllerClient controller) {
+        this.controller = controller;
         this.replies = replies;
         this.deadlines = deadlines;
         this.leaders = leaders;
@@ -99,6 +113,7 @@ final class Deletions {
                 asked.results[i] = absent(part.beforeOffset(), partitions.absence(part.partition(), -1));
                 continue;
             }
+            asked.tiered.set(i, partition.remote() != null || partitions.isTiered(part.partition()));
             try {
                 asked.results[i] = delete(asked, i, partition, part.beforeOffset(), nowMs);
             } catch (StorageException unreadable) { // loaded by its first use
@@ -139,16 +154,33 @@ final class Deletions {
         asked.waiting[part] = partition;
         asked.targets[part] = target;
         leaders.onLogChanged(partition, nowMs);
-        return progress(partition, target);
+        if (asked.tiered.get(part)) {
+            trimRemoteLog(partition, target);
+        }
+        return progress(partition, target, asked.tiered.get(part));
+    }
+
+    /** The result arrives with the metadata. If the change is rejected or lost, the request times out. */
+    private void trimRemoteLog(HostedPartition partition, long offset) {
+        PartitionKey key = partition.key();
+        var trim = new ControllerRequest.ChangeRemoteLog(
+                key.topicId(), key.partition(), partition.leader().leaderEpoch(), new RemoteChange.Trim(offset));
+        controller
+                .submit(trim, MAX_SYNC_WAIT_MS)
+                .onFailure(bug -> LOG.error("{}: cannot delete remote records", key.topicPartition(), bug));
     }
 
     /** REQUEST_TIMED_OUT while the deletion is incomplete; a request gets that result at its timeout. */
-    private static DeleteRecords.Result progress(HostedPartition partition, long target) {
+    private static DeleteRecords.Result progress(HostedPartition partition, long target, boolean isTiered) {
         Errors error = Lookups.check(partition, -1);
         if (error != Errors.NONE) {
             return refused(error);
         }
         long low = partition.leader().lowWatermark(partition.log().logStartOffset());
+        RemoteLog remote = partition.remote();
+        if (isTiered) {
+            low = Math.min(low, remote == null ? -1 : remote.startOffset());
+        }
         boolean isDone = low >= target && partition.log().isStartDurable();
         return new DeleteRecords.Result(isDone ? Errors.NONE : Errors.REQUEST_TIMED_OUT, low);
     }

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
+import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.cluster.replication.FollowerReplica;
 import io.tailrace.cluster.replication.HighWatermark;
@@ -25,6 +27,7 @@ final class HostedPartition {
     private final PartitionLog log;
     private final LeaderReplica<LeaderHost.Ticket> leader;
     private final FollowerReplica follower;
+    private final HighWatermark highWatermark;
     private final WaitList readers = new WaitList();
 
     private final RecentWrites.Tail tail = new RecentWrites.Tail();
@@ -32,6 +35,8 @@ final class HostedPartition {
 
     /** The image this partition was last brought in line with; compared by identity. */
     private TopicImage topic;
+
+    private @Nullable RemoteLog remote;
 
     /** Bytes appended since the process started, and how many of them were announced to readers. */
     private long appendedBytes;
@@ -93,7 +98,7 @@ final class HostedPartition {
         this.mirrored = MirrorState.follows(topic);
         this.nodeId = nodeId;
         this.mending = mending;
-        HighWatermark highWatermark = new HighWatermark(log.logStartOffset());
+        this.highWatermark = new HighWatermark(log.logStartOffset());
         this.leader = new LeaderReplica<>(nodeId, highWatermark, replicaLagMaxMs);
         this.follower = new FollowerReplica(new ReplicaLog(log), highWatermark);
     }
@@ -180,6 +185,38 @@ final class HostedPartition {
     /** Whether it follows another cluster; see {@link MirroredLogs}. */
     boolean isMirrored() {
         return mirrored;
+    }
+
+    /** Returns the part of the partition that is in the remote store, or null. */
+    @Nullable
+    RemoteLog remote() {
+        return remote;
+    }
+
+    void remote(@Nullable RemoteLog log) {
+        remote = log;
+    }
+
+    /**
+     * Returns the log start offset for clients. A leader's local log begins beyond the remote log only if the records
+     * in between were deleted on purpose. A follower may just lack the newest metadata.
+     */
+    long startOffset() {
+        RemoteLog known = remote;
+        long localStart = log.logStartOffset();
+        return known == null || (localStart > known.endOffset() && leader.isLeading())
+                ? localStart
+                : known.startOffset();
+    }
+
+    /** Followers copy only the local log. */
+    long startOffset(Read request) {
+        return request.follower() == null ? startOffset() : log.logStartOffset();
+    }
+
+    /** Raises the high watermark before an election. */
+    void committedTo(long offset) {
+        highWatermark.advanceTo(offset);
     }
 
     PartitionImage image() {
@@ -302,10 +339,11 @@ final class HostedPartition {
     }
 
     /** What a reader gets that has read all there is. */
-    Read.Result atEnd(boolean committed) {
+    Read.Result atEnd(Read request) {
+        boolean committed = request.isolation() == Isolation.READ_COMMITTED;
         long highWatermark = leader.highWatermark();
         long stable = log.lastStableOffset(highWatermark);
-        long start = log.logStartOffset();
+        long start = startOffset(request);
         if (atEnd.highWatermark() != highWatermark
                 || atEnd.lastStableOffset() != stable
                 || atEnd.logStartOffset() != start

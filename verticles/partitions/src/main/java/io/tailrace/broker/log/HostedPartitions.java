@@ -4,8 +4,11 @@ package io.tailrace.broker.log;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.machine.MachineRunner;
+import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.RemoteImage;
+import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.cluster.replication.FollowerEvent;
 import io.tailrace.cluster.replication.LeaderEvent;
@@ -62,6 +65,7 @@ final class HostedPartitions {
     /** The reads that wait at partitions that were never written. */
     private final Map<PartitionKey, WaitList> awaitingLog = new HashMap<>();
 
+    private RemoteImage remote = RemoteImage.EMPTY;
     private long lastElectionMs;
 
     HostedPartitions(
@@ -77,7 +81,7 @@ final class HostedPartitions {
         this.replicaLagMaxMs = rules.replicaLagMaxMs();
         this.metadata = ports.metadata();
         this.shardLog = shardLog;
-        this.configs = new LogConfigs(ports.layers());
+        this.configs = new LogConfigs(ports.layers(), ports.remoteStore().isPresent());
         this.leaders = leaders;
         this.followers = followers;
         this.reads = reads;
@@ -156,7 +160,7 @@ final class HostedPartitions {
     private @Nullable HostedPartition find(PartitionKey key, boolean toWrite, long nowMs) {
         HostedPartition hosted = byKey.get(key);
         if (hosted == null) {
-            runner.feed(new RoleEvent.Wanted(id(key), toWrite), nowMs);
+            runner.feed(new RoleEvent.Wanted(id(key), toWrite || remoteLog(key) != null), nowMs);
             hosted = byKey.get(key);
         }
         return hosted;
@@ -208,14 +212,43 @@ final class HostedPartitions {
 
     /** Brings everything in line with the newest image. */
     void onImage(long nowMs) {
-        if (metadata.image().version() > roles.image().version()) {
+        ClusterImage image = metadata.image();
+        if (image.version() > roles.image().version()) {
+            updateRemoteLogs(image.remote());
             boolean wasRegistered = roles.brokerEpoch() >= 0;
-            runner.feed(new RoleEvent.ImageChanged(metadata.image()), nowMs);
+            runner.feed(new RoleEvent.ImageChanged(image), nowMs);
             if (!wasRegistered && roles.brokerEpoch() >= 0) {
                 finishDeletions();
             }
             wakeWhereNothingIsToCome();
         }
+    }
+
+    @SuppressWarnings("ReferenceEquality") // images share their unchanged parts
+    private void updateRemoteLogs(RemoteImage now) {
+        if (now.logs() != remote.logs()
+                && !(now.logs().isEmpty() && remote.logs().isEmpty())) {
+            if (remote.logs().isEmpty() && !configs.hasRemoteStore()) {
+                LOG.error(
+                        "the cluster has tiered topics, which this node cannot serve. Set remote.storage.to and restart it");
+            }
+            remote = now;
+            byKey.forEach((key, hosted) -> hosted.remote(remoteLog(key)));
+        }
+    }
+
+    @Nullable
+    RemoteLog remoteLog(PartitionKey key) {
+        return remote.log(key.topicId(), key.partition());
+    }
+
+    boolean hasRemoteLogs() {
+        return !remote.logs().isEmpty();
+    }
+
+    /** See {@link LogConfigs#isTiered}. */
+    boolean isTiered(PartitionKey key) {
+        return roles.image().topic(key.topicId()).filter(configs::isTiered).isPresent();
     }
 
     /** Deletes the logs of topics that were deleted before this shard had its first image, as when the last process ended too early. */
@@ -416,6 +449,7 @@ final class HostedPartitions {
         HostedPartition hosted =
                 new HostedPartition(key, log, it.topic(), nodeId, replicaLagMaxMs, it.recopies(), firstNewProducerId);
         hosted.traffic(trafficOfClosed.remove(key));
+        hosted.remote(remoteLog(key));
         byKey.put(key, hosted);
         runner.feed(new RoleEvent.Opened(partition), nowMs);
         Optional.ofNullable(awaitingLog.remove(key)).ifPresent(reads::wake);
@@ -424,6 +458,7 @@ final class HostedPartitions {
     private void lead(HostedPartition hosted, ReplicaSet replicas, long nowMs) {
         hosted.markInSync();
         PartitionLog log = hosted.log();
+        TieredLogs.continueRemoteLog(hosted);
         if (!hosted.isMirrored()) {
             log.startEpoch(replicas.leaderEpoch());
         }

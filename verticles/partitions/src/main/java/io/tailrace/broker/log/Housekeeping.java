@@ -3,6 +3,7 @@ package io.tailrace.broker.log;
 
 import io.tailrace.broker.nodes.StateMemory;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.log.LogFailure;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.ProducerMemory;
@@ -60,6 +61,11 @@ final class Housekeeping {
             for (PartitionLog log : partitions.shardLog().partitions()) {
                 round.add(key(log));
             }
+        } else if (round.isEmpty() && partitions.hasRemoteLogs()) { // a small disk cannot wait for the next round
+            partitions.shardLog().partitions().stream()
+                    .map(Housekeeping::key)
+                    .filter(key -> partitions.remoteLog(key) != null)
+                    .forEach(round::add);
         }
         partitions.shardLog().tick(nowMs);
         reportProducers(nowMs);
@@ -148,7 +154,12 @@ final class Housekeeping {
         if (log == null) {
             return;
         }
-        boolean mayBeOld = log.mayHaveOldSegments(nowMs);
+        RemoteLog remote = partitions.remoteLog(key);
+        boolean mayBeOld = log.mayHaveOldSegments(nowMs)
+                || (remote != null
+                        && log.isOnline()
+                        && log.isDiskLow(nowMs)
+                        && log.logStartOffset() < remote.endOffset());
         boolean mayBeDirty = !log.isInMemory() && log.mayBeDirty(nowMs);
         if (!log.isInMemory()) {
             partitions.closeUnused(key, nowMs); // a read may have been waiting there when its log was unloaded
@@ -168,15 +179,20 @@ final class Housekeeping {
 
     private void retain(HostedPartition partition, PartitionKey key, long nowMs) {
         partition.log().expireProducers(nowMs);
-        int deleted =
-                partition.log().deleteOldSegments(nowMs, partition.leader().highWatermark());
-        if (deleted > 0) {
+        long startBefore = partition.log().logStartOffset();
+        int deleted = partitions.isTiered(key)
+                ? TieredLogs.deleteUploaded(partition, nowMs)
+                : partition.log().deleteOldSegments(nowMs, partition.leader().highWatermark());
+        if (deleted > 0 || partition.log().logStartOffset() > startBefore) {
             partitions.onLogChanged(partition, nowMs);
+        }
+        if (deleted > 0) {
             LOG.info(
-                    "topic={} partition={}: retention deleted {} segments, the log starts at {}",
+                    "topic={} partition={}: retention deleted {} segments, the {} starts at {}",
                     partition.topic().name(),
                     key.partition(),
                     deleted,
+                    partition.remote() == null ? "log" : "local log",
                     partition.log().logStartOffset());
         }
     }

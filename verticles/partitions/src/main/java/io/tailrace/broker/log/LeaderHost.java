@@ -175,20 +175,17 @@ final class LeaderHost {
                     order.accepted(part);
                     partition.wrote(appended.endOffset() - appended.baseOffset(), bytes);
                 }
-                ticket.staged(appended.baseOffset(), appended.logAppendTimeMs(), appended.logStartOffset());
+                ticket.staged(appended.baseOffset(), appended.logAppendTimeMs(), partition.startOffset());
                 step(partition, new LeaderEvent.Staged<>(ticket, request.acks(), appended.endOffset()), nowMs);
             }
             case AppendResult.Duplicate old -> {
                 touched.add(partition, 0); // the original batch may not be synced yet
                 order.accepted(part);
-                ticket.staged(old.baseOffset(), old.logAppendTimeMs(), old.logStartOffset());
+                ticket.staged(old.baseOffset(), old.logAppendTimeMs(), partition.startOffset());
                 step(partition, new LeaderEvent.Staged<>(ticket, request.acks(), old.endOffset()), nowMs);
             }
             case AppendResult.Rejected rejected ->
-                refuse(
-                        ticket,
-                        order.explain(part, rejected(rejected, partition.log().logStartOffset()), nowMs),
-                        nowMs);
+                refuse(ticket, order.explain(part, rejected(rejected, partition.startOffset()), nowMs), nowMs);
         }
     }
 

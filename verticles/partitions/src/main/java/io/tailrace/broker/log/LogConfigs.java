@@ -2,8 +2,10 @@
 package io.tailrace.broker.log;
 
 import io.tailrace.cluster.config.ConfigLayers;
+import io.tailrace.cluster.config.RemoteStorageConfig;
 import io.tailrace.cluster.config.TopicConfigs;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.log.LogConfig;
 import java.util.HashMap;
@@ -21,12 +23,23 @@ final class LogConfigs {
     private record Parsed(Map<String, String> configs, LogConfig config) {}
 
     private final Function<ClusterImage, ConfigLayers> layers;
+    private final boolean hasRemoteStore;
     private final Map<Uuid, Parsed> byTopic = new HashMap<>();
     private Map<String, Map<String, String>> brokerConfigs = Map.of();
 
     /** @param layers what topics inherit from this node, as an image has it */
-    LogConfigs(Function<ClusterImage, ConfigLayers> layers) {
+    LogConfigs(Function<ClusterImage, ConfigLayers> layers, boolean hasRemoteStore) {
         this.layers = layers;
+        this.hasRemoteStore = hasRemoteStore;
+    }
+
+    boolean hasRemoteStore() {
+        return hasRemoteStore;
+    }
+
+    /** Returns true if the topic's logs have its local retention. Without a store, the node applies the total one. */
+    boolean isTiered(TopicImage topic) {
+        return hasRemoteStore && RemoteImage.isTiered(topic);
     }
 
     LogConfig of(ClusterImage image, TopicImage topic) {
@@ -47,7 +60,9 @@ final class LogConfigs {
         if (config.segments().preallocated()) {
             LOG.warn("topic={}: preallocate does nothing, segments take their space as they are written", topic.name());
         }
-        return config;
+        return isTiered(topic)
+                ? RemoteStorageConfig.of(layers.apply(image), topic.configs()).localLog(config)
+                : config;
     }
 
     /** The topic is deleted. */

@@ -8,6 +8,8 @@ import io.tailrace.cluster.bus.FindEpochEnds;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.RemoteImage;
+import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.log.LogDirectories;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.TimestampedOffset;
@@ -73,7 +75,6 @@ final class Lookups {
                 || timestamp == ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP;
     }
 
-    /** Of tiered storage: nothing is ever tiered away. */
     private static boolean isTiered(long timestamp) {
         return timestamp == ListOffsetsRequest.LATEST_TIERED_TIMESTAMP
                 || timestamp == ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP;
@@ -81,7 +82,11 @@ final class Lookups {
 
     /** Whether it is a time, or stands for something. */
     private static boolean isKnown(long timestamp) {
-        return timestamp >= 0 || timestamp == ListOffsetsRequest.MAX_TIMESTAMP || isTiered(timestamp);
+        return isSearch(timestamp) || isTiered(timestamp);
+    }
+
+    static boolean isSearch(long timestamp) {
+        return timestamp >= 0 || timestamp == ListOffsetsRequest.MAX_TIMESTAMP;
     }
 
     private static ListOffsets.Result offset(HostedPartition partition, long timestamp, Isolation isolation) {
@@ -103,10 +108,11 @@ final class Lookups {
             return new ListOffsets.Result(Errors.NONE, -1, end, epoch);
         }
         if (isEarliest(timestamp)) {
-            return new ListOffsets.Result(Errors.NONE, -1, log.logStartOffset(), log.epochAt(log.logStartOffset()));
+            long localStart = timestamp == ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP ? log.logStartOffset() : 0;
+            return at(log, Math.max(partition.startOffset(), localStart));
         }
         if (isTiered(timestamp)) {
-            return ListOffsets.Result.NOTHING;
+            return tieredOffset(partition, timestamp);
         }
         if (timestamp == ListOffsetsRequest.MAX_TIMESTAMP) {
             return found(log.maxTimestamp().filter(newest -> newest.offset() < end));
@@ -114,9 +120,28 @@ final class Lookups {
         return timestamp < 0 ? UNKNOWN_TIMESTAMP : found(log.offsetForTimestamp(timestamp, end));
     }
 
+    private static ListOffsets.Result tieredOffset(HostedPartition partition, long timestamp) {
+        RemoteLog remote = partition.remote();
+        if (timestamp == ListOffsetsRequest.LATEST_TIERED_TIMESTAMP) {
+            return remote == null || remote.spans().isEmpty()
+                    ? ListOffsets.Result.NOTHING
+                    : new ListOffsets.Result(Errors.NONE, -1, remote.endOffset() - 1, remote.lastEpoch());
+        }
+        return RemoteImage.isTiered(partition.topic())
+                ? at(partition.log(), Math.max(partition.startOffset(), remote == null ? 0 : remote.endOffset()))
+                : ListOffsets.Result.NOTHING;
+    }
+
+    private static ListOffsets.Result at(PartitionLog log, long offset) {
+        return new ListOffsets.Result(Errors.NONE, -1, offset, log.epochAt(offset));
+    }
+
     private static ListOffsets.Result found(Optional<TimestampedOffset> record) {
-        return record.map(at -> new ListOffsets.Result(Errors.NONE, at.timestampMs(), at.offset(), at.leaderEpoch()))
-                .orElse(ListOffsets.Result.NOTHING);
+        return record.map(Lookups::result).orElse(ListOffsets.Result.NOTHING);
+    }
+
+    static ListOffsets.Result result(TimestampedOffset record) {
+        return new ListOffsets.Result(Errors.NONE, record.timestampMs(), record.offset(), record.leaderEpoch());
     }
 
     FindEpochEnds.Reply epochEnd(FindEpochEnds request, long nowMs) {
@@ -214,7 +239,7 @@ final class Lookups {
                     log.topicPartition().topic(),
                     log.logDirectory().toString(),
                     log.sizeBytes(),
-                    log.logStartOffset(),
+                    hosted == null ? startOfClosed(log, key) : hosted.startOffset(),
                     hosted == null ? log.durableEndOffset() : hosted.leader().highWatermark(),
                     log.logEndOffset(),
                     partitions.traffic(key)));
@@ -224,6 +249,11 @@ final class Lookups {
                         Housekeeping.key(move.log()), move.directory().toString(), move.bytes(), move.offsetLag()))
                 .toList();
         return new DescribePartitions.Reply(found, all, futures);
+    }
+
+    private long startOfClosed(PartitionLog log, PartitionKey key) {
+        RemoteLog remote = partitions.remoteLog(key);
+        return remote == null ? log.logStartOffset() : remote.startOffset();
     }
 
     private DescribePartitions.Directory directory(Path path) {

@@ -2,7 +2,6 @@
 package io.tailrace.broker.log;
 
 import io.tailrace.broker.bus.Call;
-import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.cluster.bus.ListOffsets;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -54,18 +53,18 @@ final class OffsetLookups {
         }
 
         void answer() {
-            replies.reply(call, new ListOffsets.Reply(results));
+            coldReads.afterSearch(call, request, results);
         }
     }
 
-    private final Replies replies;
+    private final ColdReads coldReads;
     private final DeadlineWheel deadlines;
     private final HostedPartitions partitions;
     private final Lookups lookups;
     private final Set<Pending> pending = new LinkedHashSet<>();
 
-    OffsetLookups(Replies replies, DeadlineWheel deadlines, HostedPartitions partitions, Lookups lookups) {
-        this.replies = replies;
+    OffsetLookups(ColdReads coldReads, DeadlineWheel deadlines, HostedPartitions partitions, Lookups lookups) {
+        this.coldReads = coldReads;
         this.deadlines = deadlines;
         this.partitions = partitions;
         this.lookups = lookups;
@@ -79,7 +78,7 @@ final class OffsetLookups {
             pending.add(waiting);
             deadlines.add(waiting, nowMs + RETRY_MS);
         } else {
-            replies.reply(call, reply);
+            coldReads.afterSearch(call, request, reply.results());
         }
     }
 

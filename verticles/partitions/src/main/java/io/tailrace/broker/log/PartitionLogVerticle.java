@@ -14,6 +14,7 @@ import io.tailrace.cluster.bus.CompareLogs;
 import io.tailrace.cluster.bus.DeleteRecords;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.DescribeProducers;
+import io.tailrace.cluster.bus.DescribeSegments;
 import io.tailrace.cluster.bus.FindCleanable;
 import io.tailrace.cluster.bus.FindEpochEnds;
 import io.tailrace.cluster.bus.FollowerTurn;
@@ -23,6 +24,7 @@ import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.MoveLogs;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.bus.ReadForUpload;
 import io.tailrace.cluster.bus.ReleaseRead;
 import io.tailrace.cluster.bus.TakeInCleaned;
 import io.tailrace.cluster.config.TopicConfigs;
@@ -132,7 +134,8 @@ public final class PartitionLogVerticle extends VerticleBase {
         PartitionReader reader = new PartitionReader(shardLog, ports.inTouch(), rules.followersServe(), windows);
         TouchedPartitions touched = new TouchedPartitions(recent);
         PageLoader loader = new PageLoader(shard, new SyncPriority(ports.meters()));
-        coldReads = new ColdReads(context, replies, reader, recent, loader, new ColdReads.Shard() {
+        RemoteReads remote = new RemoteReads(context, ports.remoteStore());
+        coldReads = new ColdReads(context, replies, reader, recent, loader, remote, new ColdReads.Shard() {
             @Override
             public @Nullable HostedPartition find(PartitionKey partition) {
                 return partitions.find(partition, System.currentTimeMillis());
@@ -163,8 +166,8 @@ public final class PartitionLogVerticle extends VerticleBase {
         backPressure = new BackPressure(windows, leaders, partitions, ports.meters());
         cleanables = new Cleanables(partitions);
         lookups = new Lookups(partitions, ports.directories());
-        offsets = new OffsetLookups(replies, deadlines, partitions, lookups);
-        deletions = new Deletions(replies, deadlines, leaders);
+        offsets = new OffsetLookups(coldReads, deadlines, partitions, lookups);
+        deletions = new Deletions(replies, deadlines, leaders, ports.controller());
         commit = new GroupCommit(
                 new GroupCommit.Surroundings(vertx, ports.meters(), helpers, this::onLogLost),
                 shard,
@@ -288,6 +291,8 @@ public final class PartitionLogVerticle extends VerticleBase {
             case DescribeProducers describe -> replies.reply(call, lookups.describeProducers(describe, nowMs));
             case FollowerTurn turn -> followers.onTurn(call, turn, partitions, nowMs);
             case DescribePartitions describe -> replies.reply(call, lookups.describePartitions());
+            case DescribeSegments describe -> replies.reply(call, TieredLogs.describe(describe, partitions, nowMs));
+            case ReadForUpload read -> replies.reply(call, TieredLogs.read(read, partitions, nowMs));
             case FindCleanable find -> replies.reply(call, cleanables.find(find, nowMs));
             case FoundCorrupt found -> {
                 partitions.foundCorrupt(found.partition(), nowMs);

@@ -4,12 +4,14 @@ package io.tailrace.broker.log;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.LogRead;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.ShardLog;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.epoch.EpochEnd;
+import io.tailrace.log.txn.AbortedTransaction;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
@@ -66,6 +68,19 @@ final class PartitionReader {
         if (!log.isOnline()) {
             return OFFLINE;
         }
+        RemoteLog remote = request.follower() == null ? partition.remote() : null;
+        if (remote != null && part.fetchOffset() < partition.startOffset()) {
+            return new ReadVerdict.Refused(Errors.OFFSET_OUT_OF_RANGE);
+        }
+        // Records in the store are committed for ever, so a reader there cannot have diverged.
+        if (remote != null && part.fetchOffset() <= log.logStartOffset()) {
+            if (part.fetchOffset() == log.logStartOffset()) {
+                return ReadVerdict.Served.FROM_THE_LOG;
+            }
+            return part.fetchOffset() < remote.endOffset()
+                    ? ReadVerdict.Served.FROM_THE_STORE
+                    : new ReadVerdict.Refused(Errors.OFFSET_NOT_AVAILABLE); // this follower's metadata is behind
+        }
         if (part.lastFetchedEpoch() >= 0) {
             EpochEnd end = MirroredLogs.endForFetch(partition, part);
             boolean isGone = part.lastFetchedEpoch() < log.latestEpoch() && end.endOffset() <= log.logStartOffset();
@@ -117,6 +132,9 @@ final class PartitionReader {
                 return 0;
             }
             PartitionLog log = partition.log();
+            if (part.fetchOffset() < log.logStartOffset()) {
+                return Math.max(1, part.maxBytes());
+            }
             long records = Math.max(1, log.logEndOffset() - log.logStartOffset());
             double share = (double) (end - part.fetchOffset()) / records;
             return Math.max(1, Math.min(part.maxBytes(), (long) (share * log.sizeBytes())));
@@ -146,14 +164,23 @@ final class PartitionReader {
      * @param hosted null where the partition is absent
      * @param postponed the parts that get no records in this response
      */
-    Read.Reply read(Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts, BitSet postponed) {
+    Read.Reply read(
+            Read request,
+            @Nullable HostedPartition[] hosted,
+            ReadVerdict[] verdicts,
+            BitSet postponed,
+            RemoteReads.Downloads downloads) {
         Read.Result[] results = new Read.Result[hosted.length];
         for (int i = 0; i < hosted.length; i++) {
             shardLog.makeRoom(i);
             HostedPartition partition = hosted[i];
+            boolean isRemote = verdicts[i] == ReadVerdict.Served.FROM_THE_STORE;
+            RemoteBatches remote = isRemote ? downloads.batches(i) : null;
+            ReadVerdict verdict = isRemote && downloads.hasFailed(i) ? OFFLINE : verdicts[i];
+            boolean isPostponed = postponed.get(i) || (isRemote && remote == null);
             results[i] = partition == null
-                    ? withoutLog(request, verdicts[i])
-                    : read(partition, request.parts().get(i), request, verdicts[i], postponed.get(i));
+                    ? withoutLog(request, verdict)
+                    : read(partition, request.parts().get(i), request, verdict, isPostponed, remote);
         }
         return new Read.Reply(Arrays.asList(results), request.isInSession() ? request.parts() : List.of());
     }
@@ -165,32 +192,34 @@ final class PartitionReader {
     }
 
     private Read.Result read(
-            HostedPartition partition, Read.Part part, Read request, ReadVerdict verdict, boolean isPostponed) {
+            HostedPartition partition,
+            Read.Part part,
+            Read request,
+            ReadVerdict verdict,
+            boolean isPostponed,
+            @Nullable RemoteBatches remote) {
         if (followersServe && request.follower() != null) {
             partition.highWatermarkSent(request.follower().nodeId());
         }
         try {
             return switch (verdict) {
-                case ReadVerdict.Refused refused -> refused(partition, part, refused.error());
-                case ReadVerdict.Diverged diverged ->
-                    diverged(partition.atEnd(request.isolation() == Isolation.READ_COMMITTED), diverged.from());
+                case ReadVerdict.Refused refused -> refused(partition, part, request, refused.error());
+                case ReadVerdict.Diverged diverged -> diverged(partition.atEnd(request), diverged.from());
                 case ReadVerdict.Served served ->
-                    isPostponed
-                            ? partition.atEnd(request.isolation() == Isolation.READ_COMMITTED)
-                            : records(partition, part, request);
+                    isPostponed ? partition.atEnd(request) : records(partition, part, request, remote);
             };
         } catch (StorageException offline) {
             return Read.Result.refused(Errors.KAFKA_STORAGE_ERROR);
         }
     }
 
-    private static Read.Result refused(HostedPartition partition, Read.Part part, Errors error) {
+    private static Read.Result refused(HostedPartition partition, Read.Part part, Read request, Errors error) {
         return new Read.Result(
                 error,
                 LogRead.Records.empty(part.fetchOffset()),
                 partition.leader().highWatermark(),
                 -1,
-                partition.log().logStartOffset(),
+                partition.startOffset(request),
                 null,
                 null);
     }
@@ -206,20 +235,24 @@ final class PartitionReader {
                 from);
     }
 
-    private Read.Result records(HostedPartition partition, Read.Part part, Read request) {
+    /** @param remote the batches to read in place of the local log */
+    private Read.Result records(
+            HostedPartition partition, Read.Part part, Read request, @Nullable RemoteBatches remote) {
         Isolation isolation = request.isolation();
         ByteBudget budget = request.budget();
         boolean committed = isolation == Isolation.READ_COMMITTED;
         long end = visibleEnd(partition, isolation);
         if (part.fetchOffset() >= end || part.isHeldBack()) {
-            return partition.atEnd(committed);
+            return partition.atEnd(request);
         }
         int granted = budget.take(part.maxBytes());
         boolean first = budget.claimFirst();
         if (granted == 0 && !first) {
-            return partition.atEnd(committed);
+            return partition.atEnd(request);
         }
-        LogRead found = partition.log().read(part.fetchOffset(), granted, end, first);
+        LogRead found = remote == null
+                ? partition.log().read(part.fetchOffset(), granted, end, first)
+                : remote.read(part.fetchOffset(), granted, end, first);
         if (!(found instanceof LogRead.Records records)) {
             budget.giveBack(granted);
             if (first) {
@@ -236,7 +269,7 @@ final class PartitionReader {
             if (first) {
                 budget.passFirst();
             }
-            return partition.atEnd(committed);
+            return partition.atEnd(request);
         }
         if (request.follower() != null) {
             windows.sent(
@@ -251,13 +284,17 @@ final class PartitionReader {
                 records,
                 highWatermark,
                 partition.log().lastStableOffset(highWatermark),
-                partition.log().logStartOffset(),
-                committed ? aborted(partition.log(), part.fetchOffset(), records.endOffset()) : null,
+                partition.startOffset(request),
+                committed ? aborted(partition.log(), remote, part.fetchOffset(), records.endOffset()) : null,
                 null);
     }
 
-    private static List<Read.AbortedTransaction> aborted(PartitionLog log, long fromOffset, long toExclusive) {
-        return log.abortedTransactions(fromOffset, toExclusive).stream()
+    private static List<Read.AbortedTransaction> aborted(
+            PartitionLog log, @Nullable RemoteBatches remote, long fromOffset, long toExclusive) {
+        List<AbortedTransaction> found = remote == null
+                ? log.abortedTransactions(fromOffset, toExclusive)
+                : remote.abortedTransactions(fromOffset, toExclusive);
+        return found.stream()
                 .map(aborted -> new Read.AbortedTransaction(aborted.producerId(), aborted.firstOffset()))
                 .toList();
     }

@@ -16,6 +16,8 @@ sealed interface ReadVerdict {
     /** Records, or nothing if the reader has all there is. */
     enum Served implements ReadVerdict {
         FROM_THE_LOG,
+        /** The offset lies below the local log of a tiered partition. */
+        FROM_THE_STORE,
         /** The partition was never written, and has no log. */
         WITHOUT_A_LOG
     }

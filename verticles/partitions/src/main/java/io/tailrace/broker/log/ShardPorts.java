@@ -7,6 +7,7 @@ import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.log.LogDirectories;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -35,4 +36,5 @@ public record ShardPorts(
         ControllerClient controller,
         Uuid incarnationId,
         BooleanSupplier inTouch,
-        MovePace movePace) {}
+        MovePace movePace,
+        Optional<RemoteStore> remoteStore) {}

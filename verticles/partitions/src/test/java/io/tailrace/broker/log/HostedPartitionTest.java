@@ -105,7 +105,8 @@ class HostedPartitionTest {
                             read,
                             new HostedPartition[] {partition},
                             new ReadVerdict[] {ReadVerdict.Served.FROM_THE_LOG},
-                            new BitSet());
+                            new BitSet(),
+                            RemoteReads.Downloads.NONE);
 
             assertThat(reply.results().getFirst().error()).isEqualTo(Errors.KAFKA_STORAGE_ERROR);
         }

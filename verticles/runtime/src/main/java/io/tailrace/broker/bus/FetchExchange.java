@@ -99,7 +99,7 @@ public final class FetchExchange {
             return Future.succeededFuture(results);
         }
         for (Shard<Read.Part, Integer> shard : split.shards()) {
-            Read read = new Read(isolation, deadlineMs, gate, budget, shard.parts(), follower, anyReplica);
+            Read read = new Read(isolation, deadlineMs, gate, budget, shard.parts(), follower, anyReplica, true);
             ask(shard.number(), read, answer -> {
                 released[shard.number()] = true;
                 if (isInSession()) {

@@ -34,12 +34,12 @@ import org.apache.kafka.common.resource.ResourceType;
  *
  * <p>By timestamp: the first record at or after it, in offset order. Special timestamps: -1 the end (the last stable
  * offset for committed readers), -2 the start, -3 the record with the greatest timestamp (from 7, KIP-734), -4 the
- * local start, which equals -2 here (from 8, KIP-405). Nothing is tiered, so -5 (the tiered end, from 9) and -6 (the
- * start of pending uploads, from 11) return -1. A special timestamp that the version does not know is
+ * local start (from 8, KIP-405), -5 the last offset in the remote store (from 9), -6 the first offset that is not
+ * uploaded (from 11). The last two return -1 for a topic that is not tiered. A special timestamp that the version does not know is
  * UNSUPPORTED_VERSION. A partition named twice is INVALID_REQUEST. Leader epochs are checked from 4 on (KIP-320). Until
  * a new leader knows its high watermark, it answers only for the start; all else waits briefly, then gets
- * OFFSET_NOT_AVAILABLE (from 5, KIP-207; LEADER_NOT_AVAILABLE before). The timeout of version 10 is not needed: nothing
- * waits for a remote store.
+ * OFFSET_NOT_AVAILABLE (from 5, KIP-207; LEADER_NOT_AVAILABLE before). The timeout of version 10 is ignored: a
+ * search in the remote store ends after 5 s with a retriable error, and the retry finds its downloads.
  */
 public record ListOffsetsApi(Bus bus, MetadataView metadata, Authorizer authorizer)
         implements KafkaApi<ListOffsetsRequestData> {

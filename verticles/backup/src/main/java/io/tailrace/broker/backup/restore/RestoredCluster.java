@@ -101,6 +101,9 @@ public final class RestoredCluster {
             case MetadataRecord.ClusterFormed it -> Optional.empty();
             case MetadataRecord.BrokerRegistered it -> Optional.empty();
             case MetadataRecord.BrokerLeaving it -> Optional.empty();
+            // The old cluster may still delete its remote objects. The backup has their records too.
+            case MetadataRecord.RemoteStoreClaimed it -> Optional.empty();
+            case MetadataRecord.RemoteLogChanged it -> Optional.empty();
             case MetadataRecord.TopicCreated it -> isLeftOut(it.name()) ? Optional.empty() : Optional.of(topic(it));
             case MetadataRecord.ConfigChanged it when it.target().kind() == ConfigTarget.Kind.BROKER -> settings(it);
             default -> Optional.of(record);

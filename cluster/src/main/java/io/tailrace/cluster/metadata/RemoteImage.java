@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.metadata;
+
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.TopicConfig;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The contents of the remote store.
+ *
+ * @param storeId names the cluster's folder in the store; empty until the first topic uses it
+ * @param logs by topic id and partition; the same object as in an earlier image if no log has changed
+ */
+public record RemoteImage(Optional<Uuid> storeId, Map<Uuid, Map<Integer, RemoteLog>> logs) {
+    public static final RemoteImage EMPTY = new RemoteImage(Optional.empty(), Map.of());
+
+    /** Nodes report level 1 of this feature if they have a remote store. It is never finalized. */
+    public static final String FEATURE = "remote.storage.version";
+
+    public @Nullable RemoteLog log(Uuid topicId, int partition) {
+        return logs.getOrDefault(topicId, Map.of()).get(partition);
+    }
+
+    /** Returns the value of {@code remote.storage.enable}, which has no default for all topics. */
+    public static boolean isEnabled(Map<String, String> topicConfigs) {
+        String value = topicConfigs.get(TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG);
+        return value != null && Boolean.parseBoolean(value.strip());
+    }
+
+    /** A topic that a mirror or a restore still fills is not tiered yet, because its log may be replaced. */
+    public static boolean isTiered(TopicImage topic) {
+        return isEnabled(topic.configs()) && !MirrorState.follows(topic);
+    }
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.metadata.codec;
+
+import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.metadata.RemoteSpan;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The {@code remote log} and {@code spans} of {@link MetadataRecordCodec}'s grammar. Objects contain spans too. */
+public final class RemoteLogCodec {
+    private RemoteLogCodec() {}
+
+    public static byte[] encode(List<RemoteSpan> spans) {
+        ByteWriter out = new ByteWriter(64);
+        writeSpans(spans, out);
+        return out.toBytes();
+    }
+
+    /** Decodes the spans that begin at {@code from}. */
+    public static List<RemoteSpan> decode(byte[] bytes, int from) {
+        return readSpans(new ByteReader(bytes, from, bytes.length));
+    }
+
+    static void write(RemoteLog log, ByteWriter out) {
+        out.uvarint(log.generation());
+        out.uvarint(log.startOffset());
+        out.uvarint(log.endOffset());
+        out.varint(log.lastEpoch());
+        writeSpans(log.spans(), out);
+    }
+
+    static RemoteLog read(ByteReader in) {
+        return new RemoteLog(in.uvarint(), in.uvarint(), in.uvarint(), in.varint32(), readSpans(in));
+    }
+
+    private static void writeSpans(List<RemoteSpan> spans, ByteWriter out) {
+        out.uvarint(spans.size());
+        for (RemoteSpan span : spans) {
+            out.u8(span.level());
+            out.uvarint(span.startOffset());
+            out.uvarint(span.endOffset() - span.startOffset());
+            out.uvarint(span.bytes());
+            out.varint(span.maxTimestampMs());
+            out.varint(span.object().leaderEpoch());
+            out.i64(span.object().nonce());
+            out.varint(span.object().recordBytes());
+            out.varint(span.object().indexBytes());
+        }
+    }
+
+    private static List<RemoteSpan> readSpans(ByteReader in) {
+        int count = in.count();
+        List<RemoteSpan> spans = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            int level = in.u8();
+            long start = in.uvarint();
+            spans.add(new RemoteSpan(
+                    level,
+                    start,
+                    start + in.uvarint(),
+                    in.uvarint(),
+                    in.varint(),
+                    new RemoteSpan.ObjectRef(in.varint32(), in.i64(), in.varint32(), in.varint32())));
+        }
+        return spans;
+    }
+}

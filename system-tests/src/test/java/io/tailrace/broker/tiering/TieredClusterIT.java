@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.tiering;
+
+import static io.tailrace.broker.tiering.Tiers.awaitLocalStart;
+import static io.tailrace.broker.tiering.Tiers.eventually;
+import static io.tailrace.broker.tiering.Tiers.numbers;
+import static io.tailrace.broker.tiering.Tiers.read;
+import static io.tailrace.broker.tiering.Tiers.topicSettings;
+import static io.tailrace.broker.tiering.Tiers.write;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.FreePorts;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionInfo;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Three nodes share a remote store. */
+@Tag("cluster")
+final class TieredClusterIT {
+    private static final TopicPartition EVENTS = new TopicPartition("events", 0);
+
+    @TempDir
+    private Path dir;
+
+    private final BrokerFixture[] nodes = new BrokerFixture[3];
+    private final List<String> addresses =
+            Stream.generate(() -> "127.0.0.1:" + FreePorts.inARow(3)).limit(3).toList();
+    private final List<Integer> ports = Stream.generate(FreePorts::one).limit(3).toList();
+    private Tiers tiers;
+
+    @BeforeEach
+    void startNodes() {
+        tiers = new Tiers(dir);
+        together(IntStream.rangeClosed(1, 3)
+                .<Runnable>mapToObj(id -> () -> start(id))
+                .toList());
+    }
+
+    @AfterEach
+    void stopNodes() {
+        together(Arrays.stream(nodes)
+                .filter(Objects::nonNull)
+                .<Runnable>map(node -> node::close)
+                .toList());
+    }
+
+    @Test
+    void aNewReplicaCopiesOnlyTheLocalPart() throws Exception {
+        try (Admin admin = nodes[2].admin()) {
+            NewTopic topic = new NewTopic("events", Map.of(0, List.of(1)))
+                    .configs(Tiers.map(
+                            topicSettings("min.insync.replicas", "1", "unclean.leader.election.enable", "true")));
+            eventually(() -> admin.createTopics(List.of(topic)).all().get()); // a new controller must hear of all nodes
+            write(nodes[0], EVENTS, 0, 61);
+            awaitLocalStart(admin, EVENTS, 60);
+
+            move(admin, 2);
+            assertThat(dir.resolve("node2/events-0/00000000000000000060.log")).exists();
+            assertThat(Tiers.get(nodes[1], "metrics")).contains("tailrace_remote_downloaded_bytes_total 0");
+            assertThat(read(nodes[1], EVENTS)).isEqualTo(numbers(0, 61));
+
+            move(admin, 2, 1);
+            stop(1);
+            write(nodes[1], EVENTS, 61, 91);
+            awaitLocalStart(admin, EVENTS, 90);
+            start(1);
+            eventually(() -> assertThat(partition(admin).isr()).hasSize(2));
+            assertThat(read(nodes[0], EVENTS)).isEqualTo(numbers(0, 91));
+        }
+    }
+
+    @Test
+    void aLeaderThatHasLostItsLogContinuesAfterTheStore() throws Exception {
+        try (Admin admin = nodes[2].admin()) {
+            NewTopic topic = new NewTopic("events", Map.of(0, List.of(1)))
+                    .configs(Tiers.map(
+                            topicSettings("min.insync.replicas", "1", "unclean.leader.election.enable", "true")));
+            eventually(() -> admin.createTopics(List.of(topic)).all().get());
+            write(nodes[0], EVENTS, 0, 31);
+            awaitLocalStart(admin, EVENTS, 30);
+
+            stop(1);
+            Files.move(dir.resolve("node1"), dir.resolve("lost"));
+            start(1);
+
+            write(nodes[0], EVENTS, 30, 40); // only the record that was not uploaded is lost
+            awaitLocalStart(admin, EVENTS, 39);
+            assertThat(read(nodes[0], EVENTS)).isEqualTo(numbers(0, 40));
+        }
+    }
+
+    private static void move(Admin admin, Integer... replicas) throws Exception {
+        admin.alterPartitionReassignments(Map.of(EVENTS, Optional.of(new NewPartitionReassignment(List.of(replicas)))))
+                .all()
+                .get();
+        eventually(() -> {
+            TopicPartitionInfo now = partition(admin);
+            assertThat(now.replicas()).map(Node::id).containsExactly(replicas);
+            assertThat(now.isr()).hasSize(replicas.length);
+        });
+    }
+
+    private static TopicPartitionInfo partition(Admin admin) {
+        return ClusterProcesses.describe(admin, "events").partitions().getFirst();
+    }
+
+    private void start(int id) {
+        nodes[id - 1] = BrokerFixture.start(
+                dir.resolve("node" + id),
+                tiers.settings(
+                        "node.id",
+                        Integer.toString(id),
+                        "listeners",
+                        "PLAINTEXT://127.0.0.1:" + ports.get(id - 1),
+                        "cluster.listener",
+                        addresses.get(id - 1),
+                        "cluster.secret",
+                        "the secret of the tests",
+                        "controller.quorum.bootstrap.servers",
+                        String.join(",", addresses),
+                        "controlled.shutdown.wait.ms",
+                        "0"));
+    }
+
+    private void stop(int id) {
+        nodes[id - 1].close();
+        nodes[id - 1] = null;
+    }
+
+    private static void together(List<Runnable> steps) {
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            steps.stream()
+                    .map(it -> CompletableFuture.runAsync(it, threads))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+        }
+    }
+}

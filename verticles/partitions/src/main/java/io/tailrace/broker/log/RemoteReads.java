@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.log;
+
+import io.tailrace.cluster.bus.ListOffsets;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.metadata.RemoteSpan;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets the requests of a shard wait for the remote store, each for a limited time. A download goes on after that time,
+ * so a repeated request finds its result. All futures succeed, on the shard's thread.
+ */
+final class RemoteReads {
+    /** The wait of a consumer's fetch, which may have live partitions too; Kafka's {@code remote.fetch.max.wait.ms}. */
+    private static final long FETCH_WAIT_MS = 500;
+
+    private static final long MAX_WAIT_MS = 5_000;
+
+    /** The results for one read, by the index of its part. A part without a result has not arrived yet. */
+    static final class Downloads {
+        static final Downloads NONE = new Downloads();
+
+        private final Map<Integer, RemoteBatches> batches = new HashMap<>(0);
+        private final BitSet failed = new BitSet(0);
+
+        @Nullable
+        RemoteBatches batches(int part) {
+            return batches.get(part);
+        }
+
+        boolean hasFailed(int part) {
+            return failed.get(part);
+        }
+
+        void release() {
+            batches.values().forEach(it -> it.file().release());
+        }
+    }
+
+    private final Context context;
+    private final Optional<RemoteStore> store;
+    private final Set<Promise<Void>> waiting = new LinkedHashSet<>();
+    private boolean isClosed;
+
+    RemoteReads(Context context, Optional<RemoteStore> store) {
+        this.context = context;
+        this.store = store;
+    }
+
+    /** @param parts the indexes of the parts that need the store; not empty */
+    Future<Downloads> download(Read request, @Nullable HostedPartition[] hosted, BitSet parts) {
+        Downloads downloads = new Downloads();
+        Promise<Void> done = Promise.promise();
+        BitSet missing = (BitSet) parts.clone();
+        parts.stream().forEach(i -> {
+            RemoteLog log =
+                    Objects.requireNonNull(Objects.requireNonNull(hosted[i]).remote());
+            Read.Part part = request.parts().get(i);
+            ask(it -> it.read(part.partition(), log, part.fetchOffset()))
+                    .onComplete(read -> context.runOnContext(onShard -> {
+                        if (done.future().isComplete()) {
+                            if (read.succeeded()) {
+                                read.result().file().release();
+                            }
+                        } else if (read.failed()) {
+                            downloads.failed.set(i); // the wait goes on, so that the reader does not retry at once
+                        } else {
+                            downloads.batches.put(i, read.result());
+                            missing.clear(i);
+                            if (missing.isEmpty()) {
+                                done.complete();
+                            }
+                        }
+                    }));
+        });
+        return await(done, request.acceptsDelay() ? FETCH_WAIT_MS : MAX_WAIT_MS).map(over -> {
+            if (!request.acceptsDelay()) {
+                downloads.failed.or(missing);
+            }
+            return downloads;
+        });
+    }
+
+    /** Corrects the results of the local logs for searches by time that reach into the store. */
+    Future<ListOffsets.Reply> search(
+            ListOffsets request,
+            List<ListOffsets.Result> local,
+            Function<PartitionKey, @Nullable HostedPartition> find) {
+        List<ListOffsets.Result> results = new ArrayList<>(local);
+        BitSet missing = new BitSet(0);
+        Promise<Void> done = Promise.promise();
+        for (int i = 0; i < local.size(); i++) {
+            ListOffsets.Part part = request.parts().get(i);
+            ListOffsets.Result fallback = local.get(i);
+            HostedPartition partition = fallback.error() == Errors.NONE && Lookups.isSearch(part.timestamp())
+                    ? find.apply(part.partition())
+                    : null;
+            RemoteLog log = partition == null ? null : partition.remote();
+            long timestampMs = partition == null || log == null ? -1 : wantedTimestamp(partition, log, part, fallback);
+            if (log == null || timestampMs < 0) {
+                continue;
+            }
+            int index = i;
+            missing.set(index);
+            results.set(index, ListOffsets.Result.refused(Errors.KAFKA_STORAGE_ERROR));
+            ask(it -> it.search(part.partition(), log, timestampMs))
+                    .onSuccess(found -> context.runOnContext(onShard -> {
+                        results.set(index, found.map(Lookups::result).orElse(fallback));
+                        missing.clear(index);
+                        if (missing.isEmpty()) {
+                            done.tryComplete();
+                        }
+                    }));
+        }
+        return (missing.isEmpty() ? Future.succeededFuture() : await(done, MAX_WAIT_MS))
+                .map(over -> new ListOffsets.Reply(List.copyOf(results)));
+    }
+
+    /** Returns the timestamp to search in the store, or -1 if the local result holds. */
+    private static long wantedTimestamp(
+            HostedPartition partition, RemoteLog log, ListOffsets.Part part, ListOffsets.Result local) {
+        long localStart = partition.log().logStartOffset();
+        long remoteMaxMs = log.spans().stream()
+                .filter(span -> span.startOffset() < localStart && partition.startOffset() < localStart)
+                .mapToLong(RemoteSpan::maxTimestampMs)
+                .max()
+                .orElse(-1);
+        if (part.timestamp() == ListOffsetsRequest.MAX_TIMESTAMP) {
+            return remoteMaxMs >= local.timestamp() ? remoteMaxMs : -1;
+        }
+        return remoteMaxMs >= part.timestamp() ? part.timestamp() : -1;
+    }
+
+    private <T> Future<T> ask(Function<RemoteStore, Future<T>> request) {
+        return store.map(request).orElseGet(() -> Future.failedFuture("this node has no remote store"));
+    }
+
+    private Future<Void> await(Promise<Void> done, long timeoutMs) {
+        if (isClosed) {
+            done.tryComplete();
+            return done.future();
+        }
+        long timer = context.owner().setTimer(timeoutMs, expired -> done.tryComplete());
+        waiting.add(done);
+        return done.future().andThen(over -> {
+            context.owner().cancelTimer(timer);
+            waiting.remove(done);
+        });
+    }
+
+    /** Ends all waits, and all later ones at once. */
+    void close() {
+        isClosed = true;
+        List.copyOf(waiting).forEach(Promise::tryComplete);
+    }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.config;
+
+import io.tailrace.broker.tiered.TieringRules;
+import io.tailrace.broker.tiered.TieringVerticle;
+import java.util.List;
+import java.util.Optional;
+
+/** The keys of tiered storage. */
+public final class RemoteStorageKeys {
+    private static final StoreKeys STORE = new StoreKeys(
+            "remote.storage",
+            "Where topics with remote.storage.enable keep their old segments; the same place on all nodes. Empty: no tiered storage.");
+
+    static final Key<Optional<String>> SECRET = Key.password(
+            "remote.storage.secret",
+            "text of " + StoreKeys.MIN_SECRET_LENGTH + " characters or more",
+            "Encrypts the remote store; the same on all nodes. It cannot be set, changed or removed once a topic is tiered.");
+    static final Key<Long> CACHE = Key.number(
+            "remote.storage.cache.bytes",
+            256 << 20,
+            4 << 20,
+            "bytes",
+            "The space for downloaded records in the first log directory.");
+    static final Key<Long> TIMEOUT = Key.number(
+            "remote.storage.request.timeout.ms",
+            20_000,
+            1,
+            "milliseconds",
+            "A request to the remote store fails when it makes no progress for this time.");
+    static final Key<Long> SWEEP = Key.number(
+            "remote.storage.sweep.interval.ms",
+            21_600_000,
+            1_000,
+            "milliseconds",
+            "How often the remote store is searched for orphans and missing objects, if nothing suggests that there are any.");
+    static final Key<Long> RATE = Key.number(
+            TieringVerticle.RATE_KEY,
+            Long.MAX_VALUE,
+            1,
+            "bytes",
+            "The maximum rate at which the node uploads segments.");
+
+    static final List<Key<?>> KEYS = STORE.with(SECRET, CACHE, TIMEOUT, SWEEP, RATE);
+
+    private RemoteStorageKeys() {}
+
+    /** Returns empty if the node has no remote store. */
+    public static Optional<TieringRules> of(BrokerConfig config) {
+        Settings settings = StoreKeys.settingsOf(config);
+        StorageConfig storage = config.storage();
+        return STORE.address(settings, storage)
+                .map(address -> new TieringRules(
+                        address,
+                        settings.get(SECRET),
+                        settings.get(TIMEOUT),
+                        config.metadata().dir(),
+                        storage.dirs().getFirst(),
+                        settings.get(CACHE),
+                        storage.minFreeBytes(),
+                        storage.retentionCheckMs(),
+                        settings.get(SWEEP)));
+    }
+
+    /** Reports the problems of the settings. */
+    static void check(Settings settings, StorageConfig storage) {
+        if (STORE.address(settings, storage).isEmpty()) {
+            return;
+        }
+        KEYS.forEach(settings::get);
+        if (settings.get(SECRET)
+                .filter(secret -> secret.length() < StoreKeys.MIN_SECRET_LENGTH)
+                .isPresent()) {
+            settings.problem(
+                    SECRET.name() + " must be " + SECRET.allowed() + ", such as the output of: openssl rand -hex 24");
+        }
+    }
+}

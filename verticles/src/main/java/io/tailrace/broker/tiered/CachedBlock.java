@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.tiered;
+
+import io.tailrace.broker.log.RemoteBatches;
+import io.tailrace.log.LogSlice;
+import io.tailrace.log.TimeSearch;
+import io.tailrace.log.TimestampedOffset;
+import io.tailrace.log.disk.Disk;
+import io.tailrace.log.disk.DiskFile;
+import io.tailrace.log.disk.SharedFile;
+import io.tailrace.log.disk.StorageException;
+import io.tailrace.log.segment.BatchHit;
+import io.tailrace.log.txn.AbortedTransaction;
+import io.tailrace.protocol.record.RecordBatchView;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A downloaded block in a local file: its batches, and then their table. The file has no name, so its space is freed with
+ * the last reference, also after a crash. Methods block.
+ */
+record CachedBlock(SharedFile file, int recordBytes, int tableBytes) {
+    static CachedBlock write(Disk disk, Path path, byte[] batches) {
+        ByteBuffer table = RemoteBatches.tableOf(ByteBuffer.wrap(batches));
+        int tableBytes = table.remaining();
+        DiskFile file = disk.open(path, Disk.OpenMode.TRUNCATE);
+        try {
+            disk.delete(path);
+            file.write(new ByteBuffer[] {ByteBuffer.wrap(batches), table}, 2, 0);
+        } catch (StorageException e) {
+            file.close();
+            throw e;
+        }
+        return new CachedBlock(new SharedFile(file), batches.length, tableBytes);
+    }
+
+    /** Loads the batches into the page cache, and adds a reference for the result. */
+    RemoteBatches open(List<AbortedTransaction> aborted) {
+        ByteBuffer table = read(recordBytes, tableBytes);
+        file.file().load(0, recordBytes);
+        return new RemoteBatches(file.retain(), table, aborted);
+    }
+
+    /** Returns the first record from {@code fromOffset} on whose timestamp is at least {@code timestampMs}. */
+    Optional<TimestampedOffset> search(long timestampMs, long fromOffset) {
+        RecordBatchView batch = new RecordBatchView().over(read(0, recordBytes));
+        Optional<TimestampedOffset> found = Optional.empty();
+        while (found.isEmpty() && batch.next()) {
+            if (batch.maxTimestamp() >= timestampMs && batch.nextOffset() > fromOffset) {
+                BatchHit hit = new BatchHit(batch.baseOffset(), batch.nextOffset(), batch.slice());
+                found = TimeSearch.inBatch(hit, timestampMs, fromOffset, Long.MAX_VALUE);
+            }
+        }
+        return found;
+    }
+
+    private ByteBuffer read(int position, int length) {
+        ByteBuffer bytes = ByteBuffer.allocate(length);
+        new LogSlice.OfFile(file, position, length).copyTo(bytes);
+        return bytes.flip();
+    }
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.tiered;
+
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.io.IOException;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Shares downloads between readers, and keeps their results up to a total size. It evicts the least recently used, and
+ * forgets a failure at once. For one context.
+ */
+final class DownloadCache<V> {
+    /** Each entry counts as at least this part of the cache, because it may hold an open file. */
+    private static final int MAX_ENTRIES = 1_024;
+
+    private static final int MAX_PENDING = 256;
+
+    /** No read-ahead begins while this many downloads are pending, so that it delays no reader for long. */
+    private static final int MAX_PENDING_FOR_READ_AHEAD = 16;
+
+    private static final class Entry<V> {
+        /** It has no context, so a listener gets the value before anything can evict it. */
+        final Promise<V> value = Promise.promise();
+
+        final long bytes;
+        boolean isUnread = true;
+
+        Entry(long bytes) {
+            this.bytes = bytes;
+        }
+    }
+
+    private final long maxBytes;
+    private final Consumer<V> onEviction;
+    private final LinkedHashMap<String, Entry<V>> entries = new LinkedHashMap<>();
+    private long bytes;
+    private long unreadBytes;
+    private int pending;
+
+    DownloadCache(long maxBytes, Consumer<V> onEviction) {
+        this.maxBytes = maxBytes;
+        this.onEviction = onEviction;
+    }
+
+    boolean contains(String name) {
+        return entries.containsKey(name);
+    }
+
+    /** Fails at once if pending downloads fill the cache. */
+    Future<V> get(String name, long size, Supplier<Future<V>> download) {
+        Entry<V> entry = entries.get(name);
+        if (entry == null) {
+            entry = begin(name, size, download);
+        } else {
+            entries.putLast(name, entry);
+        }
+        if (entry == null) {
+            return Future.failedFuture(new IOException("too many downloads are pending"));
+        }
+        markRead(entry);
+        return entry.value.future();
+    }
+
+    /** Begins a download if there is room: entries that nobody has asked for take at most half of the cache. */
+    boolean readAhead(String name, long size, Supplier<Future<V>> download) {
+        return contains(name)
+                || (pending < MAX_PENDING_FOR_READ_AHEAD
+                        && unreadBytes + size <= maxBytes / 2
+                        && begin(name, size, download) != null);
+    }
+
+    private @Nullable Entry<V> begin(String name, long size, Supplier<Future<V>> download) {
+        Entry<V> entry = new Entry<>(Math.max(size, maxBytes / MAX_ENTRIES));
+        if (pending >= MAX_PENDING) {
+            return null;
+        }
+        evictTo(maxBytes - entry.bytes);
+        if (bytes + entry.bytes > maxBytes && pending > 0) {
+            return null;
+        }
+        entries.put(name, entry);
+        bytes += entry.bytes;
+        unreadBytes += entry.bytes;
+        pending++;
+        download.get().onComplete(result -> {
+            pending--;
+            if (result.failed()) {
+                entries.remove(name);
+                forget(entry);
+            }
+            entry.value.handle(result);
+        });
+        return entry;
+    }
+
+    /** Evicts finished downloads until the rest has at most this size. */
+    void evictTo(long targetBytes) {
+        for (Iterator<Entry<V>> oldest = entries.values().iterator(); bytes > targetBytes && oldest.hasNext(); ) {
+            Entry<V> entry = oldest.next();
+            if (entry.value.future().succeeded()) {
+                oldest.remove();
+                forget(entry);
+                onEviction.accept(entry.value.future().result());
+            }
+        }
+    }
+
+    private void forget(Entry<V> entry) {
+        markRead(entry);
+        bytes -= entry.bytes;
+    }
+
+    private void markRead(Entry<V> entry) {
+        unreadBytes -= entry.isUnread ? entry.bytes : 0;
+        entry.isUnread = false;
+    }
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.tiered;
+
+import io.tailrace.broker.backup.store.EncryptedUpload;
+import io.tailrace.cluster.metadata.RemoteChange;
+import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.metadata.RemoteSpan;
+import io.tailrace.log.LogRead;
+import io.tailrace.log.LogSlice;
+import io.tailrace.log.disk.StorageException;
+import io.tailrace.log.txn.AbortedTransaction;
+import io.tailrace.protocol.record.BatchChecks;
+import io.tailrace.protocol.record.BatchLayout;
+import io.tailrace.protocol.record.BatchVerdict;
+import io.tailrace.protocol.record.RecordBatchView;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Copies batches of a segment into one object, and reads it back. It blocks, and its thread must not be interrupted,
+ * because that would close the segment's file.
+ *
+ * @param leaderEpoch the epoch in which this node leads
+ */
+record ObjectWriter(ClusterFolder folder, LogFolder logFolder, RemoteLog log, int leaderEpoch) {
+    /** A block has at most this size, or one batch. */
+    static final int BLOCK_BYTES = 1 << 20;
+
+    /**
+     * Returns the change that adds the verified object to the log.
+     *
+     * @throws StorageException if the segment is corrupt or unreadable
+     */
+    RemoteChange.Add write(LogRead.Records records, List<AbortedTransaction> aborted, long nonce, long nowMs)
+            throws IOException {
+        String name = logFolder.resolve(LogFolder.leaf(records.endOffset(), leaderEpoch, nonce));
+        LogSlice.OfFile slice = (LogSlice.OfFile) records.slices().getFirst();
+        List<ObjectIndex.Block> blocks = new ArrayList<>();
+        RecordBatchView batch = new RecordBatchView();
+        long endOffset = records.baseOffset();
+        int lastEpoch = -1;
+        RemoteSpan span;
+        try (EncryptedUpload upload = folder.upload(name)) {
+            ByteBuffer buffer = ByteBuffer.allocate(Math.min(BLOCK_BYTES, slice.sizeBytes()));
+            for (int position = 0;
+                    position < slice.sizeBytes();
+                    position += blocks.getLast().bytes()) {
+                ByteBuffer bytes = readBatches(slice, position, buffer);
+                long maxTimestampMs = -1;
+                for (batch.over(bytes); batch.next(); endOffset = batch.nextOffset()) {
+                    if (BatchChecks.integrity(batch) != BatchVerdict.VALID || batch.baseOffset() < endOffset) {
+                        throw corrupt(position);
+                    }
+                    maxTimestampMs = Math.max(maxTimestampMs, batch.maxTimestamp());
+                    lastEpoch = batch.partitionLeaderEpoch();
+                }
+                blocks.add(new ObjectIndex.Block(position, batch.nextPosition(), endOffset, maxTimestampMs));
+                upload.write(bytes.limit(batch.nextPosition()));
+            }
+            if (endOffset != records.endOffset()) {
+                throw corrupt(slice.sizeBytes());
+            }
+            long newestMs =
+                    blocks.stream().mapToLong(ObjectIndex.Block::maxTimestampMs).reduce(-1, Math::max);
+            ObjectIndex index = new ObjectIndex(
+                    log.endOffset(), newestMs < 0 ? nowMs : newestMs, blocks, aborted, log.nextSiblings());
+            byte[] encoded = index.encode();
+            upload.write(ByteBuffer.wrap(encoded));
+            upload.finish();
+            span = index.span(new RemoteSpan.ObjectRef(leaderEpoch, nonce, slice.sizeBytes(), encoded.length));
+        }
+        folder.verify(name, span.bytes() + span.object().indexBytes());
+        return new RemoteChange.Add(log.generation(), span, log.nextSiblings(), lastEpoch);
+    }
+
+    /** Returns bytes that begin with a whole batch: in {@code buffer}, or in a new one if that batch is larger. */
+    private ByteBuffer readBatches(LogSlice.OfFile slice, int position, ByteBuffer buffer) {
+        int left = slice.sizeBytes() - position;
+        read(slice, position, buffer.clear().limit(Math.min(buffer.capacity(), left)));
+        int firstBytes = left < BatchLayout.HEADER_BYTES
+                ? 0
+                : new RecordBatchView().at(buffer, 0).sizeInBytes();
+        if (firstBytes < BatchLayout.HEADER_BYTES || firstBytes > left) {
+            throw corrupt(position);
+        }
+        return firstBytes <= buffer.limit() ? buffer : read(slice, position, ByteBuffer.allocate(firstBytes));
+    }
+
+    private static ByteBuffer read(LogSlice.OfFile slice, int position, ByteBuffer target) {
+        new LogSlice.OfFile(slice.file(), slice.position() + position, target.remaining()).copyTo(target);
+        return target.flip();
+    }
+
+    private StorageException corrupt(int position) {
+        return new StorageException(
+                StorageException.Kind.CORRUPT,
+                "the local log is corrupt about " + position + " bytes after offset " + log.endOffset());
+    }
+}

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.tiered;
+
+import io.tailrace.broker.backup.store.ObjectStore;
+import io.tailrace.broker.log.RemoteBatches;
+import io.tailrace.broker.log.RemoteStore;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.metadata.RemoteSpan;
+import io.tailrace.log.TimestampedOffset;
+import io.tailrace.log.disk.Disk;
+import io.tailrace.log.disk.StorageException;
+import io.tailrace.log.disk.StorageException.Kind;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.VerticleBase;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** Reads remote logs through a cache of indexes in memory, and one of blocks on disk. All state belongs to its event loop. */
+public final class RemoteReader extends VerticleBase implements RemoteStore {
+    private static final int THREADS = 8;
+    private static final int READ_AHEAD_BLOCKS = 8;
+
+    /** Counts encoded bytes; decoded indexes take about three times as much. */
+    private static final int INDEX_CACHE_BYTES = 4 << 20;
+
+    /** A block, and the object that has it. */
+    private record Place(String object, ObjectIndex index, ObjectIndex.Block block) {
+        String name() {
+            return object + "@" + block.position();
+        }
+    }
+
+    private final TieringRules rules;
+    private final Supplier<ObjectStore> stores;
+    private final MetadataView metadata;
+    private final Disk disk;
+    private final TieringStatus status;
+    private final DownloadCache<ObjectIndex> indexes = new DownloadCache<>(INDEX_CACHE_BYTES, evicted -> {});
+    private final DownloadCache<CachedBlock> blocks;
+    private StoreThreads threads;
+    private long nextFile;
+
+    @SuppressWarnings("NullAway.Init") // the fields of a verticle are set by start
+    public RemoteReader(
+            TieringRules rules, Supplier<ObjectStore> stores, MetadataView metadata, Disk disk, TieringStatus status) {
+        this.rules = rules;
+        this.stores = stores;
+        this.metadata = metadata;
+        this.disk = disk;
+        this.status = status;
+        this.blocks = new DownloadCache<>(
+                rules.cacheBytes(), evicted -> evicted.file().release());
+    }
+
+    @Override
+    public Future<?> start() {
+        threads = new StoreThreads(vertx, "tailrace-remote-download", THREADS, stores.get(), rules.secret());
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<?> stop() {
+        return threads.close().andThen(closed -> blocks.evictTo(0));
+    }
+
+    @Override
+    public Future<RemoteBatches> read(PartitionKey partition, RemoteLog log, long offset) {
+        LogFolder folder = LogFolder.of(partition, log);
+        return onContext(
+                partition, () -> find(folder, log, offset, Long.MIN_VALUE).compose(found -> {
+                    Place place = found.orElseThrow();
+                    boolean isSequential = blocks.contains(place.name());
+                    Future<RemoteBatches> batches =
+                            use(place, block -> block.open(place.index().aborted()));
+                    readAhead(folder, log, place.block().endOffset(), isSequential ? READ_AHEAD_BLOCKS : 1);
+                    return batches;
+                }));
+    }
+
+    /** A failure is left to the reader that needs the block. */
+    private void readAhead(LogFolder folder, RemoteLog log, long offset, int count) {
+        find(folder, log, offset, Long.MIN_VALUE)
+                .onSuccess(found -> found.ifPresent(place -> {
+                    if (blocks.readAhead(place.name(), place.block().bytes(), () -> download(place)) && count > 1) {
+                        readAhead(folder, log, place.block().endOffset(), count - 1);
+                    }
+                }));
+    }
+
+    @Override
+    public Future<Optional<TimestampedOffset>> search(PartitionKey partition, RemoteLog log, long timestampMs) {
+        return onContext(partition, () -> search(LogFolder.of(partition, log), log, log.startOffset(), timestampMs));
+    }
+
+    private Future<Optional<TimestampedOffset>> search(LogFolder folder, RemoteLog log, long offset, long timestampMs) {
+        return find(folder, log, offset, timestampMs)
+                .compose(found -> found.isEmpty()
+                        ? Future.succeededFuture(Optional.empty())
+                        : use(found.get(), block -> block.search(timestampMs, offset))
+                                .compose(record -> record.isPresent()
+                                        ? Future.succeededFuture(record)
+                                        : search(
+                                                folder, log, found.get().block().endOffset(), timestampMs)));
+    }
+
+    /** Finds the first block that ends above the offset, and has a timestamp of at least {@code timestampMs}. */
+    private Future<Optional<Place>> find(LogFolder folder, RemoteLog log, long offset, long timestampMs) {
+        return offset >= log.endOffset()
+                ? Future.succeededFuture(Optional.empty())
+                : find(folder, log, log.spans(), offset, timestampMs);
+    }
+
+    private Future<Optional<Place>> find(
+            LogFolder folder, RemoteLog log, List<RemoteSpan> spans, long offset, long timestampMs) {
+        RemoteSpan span = spans.stream()
+                .filter(it -> it.endOffset() > offset && it.maxTimestampMs() >= timestampMs)
+                .findFirst()
+                .orElse(null);
+        if (span == null) {
+            return find(folder, log, spans.getLast().endOffset(), timestampMs);
+        }
+        String object = folder.resolve(LogFolder.leaf(span));
+        return indexes.get(object, span.object().indexBytes(), () -> inStore(it -> it.index(folder, span)))
+                .compose(index -> span.isGroup()
+                        ? find(folder, log, index.members(span), offset, timestampMs)
+                        : index.blocks().stream()
+                                .filter(it -> it.endOffset() > offset && it.maxTimestampMs() >= timestampMs)
+                                .findFirst()
+                                .map(block -> Future.succeededFuture(Optional.of(new Place(object, index, block))))
+                                .orElseGet(() -> find(folder, log, span.endOffset(), timestampMs)));
+    }
+
+    /** Runs work on a cached block, on a thread that never waits for the store. */
+    private <T> Future<T> use(Place place, Function<CachedBlock, T> work) {
+        return blocks.get(place.name(), place.block().bytes(), () -> download(place))
+                .compose(block -> {
+                    block.file().retain();
+                    return context.executeBlocking(() -> work.apply(block), false)
+                            .andThen(done -> block.file().release());
+                });
+    }
+
+    private Future<CachedBlock> download(Place place) {
+        Path file = rules.cacheDirectory().resolve("remote-block-" + nextFile++ + ".tmp");
+        ObjectIndex.Block block = place.block();
+        return inStore(folder -> {
+                    if (disk.usableBytes(rules.cacheDirectory()) < rules.minFreeBytes() / 2) {
+                        throw new StorageException(
+                                Kind.NO_SPACE, rules.cacheDirectory() + " has no room for downloads");
+                    }
+                    byte[] batches = folder.read(place.object(), block.position(), block.bytes());
+                    status.downloaded(batches.length);
+                    return CachedBlock.write(disk, file, batches);
+                })
+                .onFailure(cause -> {
+                    if (cause instanceof StorageException it && it.kind() == Kind.NO_SPACE) {
+                        blocks.evictTo(0);
+                    }
+                });
+    }
+
+    private <T> Future<T> inStore(StoreThreads.Task<T> task) {
+        return threads.run(metadata.image().remote().storeId().orElseThrow(), task);
+    }
+
+    private <T> Future<T> onContext(PartitionKey partition, Supplier<Future<T>> work) {
+        Promise<T> result = Promise.promise();
+        context.runOnContext(begun -> Future.succeededFuture()
+                .compose(ready -> work.get())
+                .onFailure(cause -> status.failed(TieringStatus.Operation.DOWNLOAD, partition.topicPartition(), cause))
+                .onComplete(result));
+        return result.future();
+    }
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.tiered;
+
+import io.tailrace.cluster.bus.DescribeSegments;
+import io.tailrace.cluster.config.RemoteStorageConfig;
+import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.log.LogConfig.RetentionConfig;
+import io.tailrace.log.retention.RetainedSegment;
+import io.tailrace.log.retention.RetentionPolicy;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Decides retention and uploads for one partition.
+ *
+ * @param local the leader's log from the end of {@code remote} on, so that no byte counts twice
+ */
+record TieringPlan(RemoteLog remote, DescribeSegments.Reply local, RemoteStorageConfig config, long nowMs) {
+    /** Returns the offset at which the partition should start. */
+    long startOffset() {
+        if (local.localStartOffset() > remote.endOffset()) {
+            return local.localStartOffset(); // records were deleted before their upload, so all earlier ones are too
+        }
+        List<RetainedSegment> all = new ArrayList<>();
+        remote.spans()
+                .forEach(it -> all.add(
+                        new RetainedSegment(it.startOffset(), it.endOffset(), it.bytes(), it.maxTimestampMs())));
+        all.addAll(local.segments());
+        int count = expired(all, config.total());
+        return count == 0 ? remote.startOffset() : all.get(count - 1).endOffset();
+    }
+
+    /** Returns the segments to upload now. The active one is among them once the local retention has passed it. */
+    List<RetainedSegment> dueSegments() {
+        if (config.isCopyDisabled()) {
+            return List.of();
+        }
+        List<RetainedSegment> segments = local.segments();
+        int sealed = segments.size() - 1;
+        boolean waits = config.upload().retentionMs() != 0 && !local.isDiskLow();
+        int count = Math.max(
+                waits ? Math.min(sealed, expired(segments, config.upload())) : sealed,
+                expired(segments, new RetentionConfig(true, config.local().retentionMs(), -1)));
+        return segments.stream()
+                .limit(count)
+                .takeWhile(segment -> segment.endOffset() <= local.lastStableOffset())
+                .filter(segment -> segment.sizeBytes() > 0)
+                .toList();
+    }
+
+    private int expired(List<RetainedSegment> segments, RetentionConfig retention) {
+        return RetentionPolicy.deletable(segments, retention, remote.startOffset(), local.highWatermark(), nowMs);
+    }
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.tiered;
+
+import io.tailrace.broker.backup.store.ObjectStore;
+import io.tailrace.broker.bus.Bus;
+import io.tailrace.broker.controller.ControllerClient;
+import io.tailrace.cluster.config.ConfigLayers;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ControllerReply;
+import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.Outcome;
+import io.vertx.core.Future;
+import java.io.IOException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * The parts of the node that tiered storage uses.
+ *
+ * @param layers the node's settings in an image
+ * @param stores opens a connection to the store
+ */
+public record TieringPorts(
+        int nodeId,
+        Bus bus,
+        MetadataView metadata,
+        ControllerClient controller,
+        Function<ClusterImage, ConfigLayers> layers,
+        Supplier<ObjectStore> stores,
+        TieringStatus status) {
+    private static final long CONTROLLER_TIMEOUT_MS = 10_000;
+
+    /** Succeeds when this node has applied the change. After a failure the change may still happen. */
+    Future<Void> submit(ControllerRequest request) {
+        return controller.submit(request, CONTROLLER_TIMEOUT_MS).compose(reply -> {
+            Outcome outcome = reply instanceof ControllerReply.Refused refused
+                    ? refused.outcome()
+                    : ((ControllerReply.Done) reply).outcome();
+            return outcome.isOk()
+                    ? Future.succeededFuture()
+                    : Future.failedFuture(
+                            new IOException("the controller returned " + outcome.error() + ": " + outcome.message()));
+        });
+    }
+}

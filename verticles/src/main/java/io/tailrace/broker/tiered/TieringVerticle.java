@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.tiered;
+
+import io.tailrace.broker.time.Metronome;
+import io.tailrace.broker.time.SteadyClock;
+import io.tailrace.cluster.bus.DescribePartitions;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.config.RemoteStorageConfig;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.RemoteImage;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.vertx.core.Future;
+import io.vertx.core.VerticleBase;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps a {@link LedPartition} for each tiered partition that this node leads, and lets them take turns. */
+public final class TieringVerticle extends VerticleBase {
+    /** Kafka's key for the node's upload rate. It can change at run time. */
+    public static final String RATE_KEY = "remote.log.manager.copy.max.bytes.per.second";
+
+    private static final Logger LOG = LoggerFactory.getLogger(TieringVerticle.class);
+    private static final long TICK_MS = 2_000;
+    private static final int MAX_TRANSFERS = 4;
+    private static final int MAX_PREPARATIONS = 16;
+
+    private final TieringRules rules;
+    private final TieringPorts ports;
+    private final TaskQueue<LedPartition> preparations = new TaskQueue<>(MAX_PREPARATIONS, this::prepare);
+    private final TaskQueue<LedPartition> transfers = new TaskQueue<>(MAX_TRANSFERS, this::transfer);
+    private Map<PartitionKey, LedPartition> led = new LinkedHashMap<>();
+    private LedPartition.Services services;
+    private FolderCare folder;
+    private long throttledUntilMs = Long.MIN_VALUE;
+    private long tickId;
+    private boolean isTicking;
+    private boolean isStopped;
+
+    @SuppressWarnings("NullAway.Init") // the fields of a verticle are set by start
+    public TieringVerticle(TieringRules rules, TieringPorts ports) {
+        this.rules = rules;
+        this.ports = ports;
+    }
+
+    @Override
+    public Future<?> start() {
+        StoreThreads threads = new StoreThreads(
+                vertx,
+                "tailrace-remote-upload",
+                MAX_TRANSFERS + 1,
+                ports.stores().get(),
+                rules.secret());
+        services = new LedPartition.Services(rules, ports, threads, this::throttle);
+        folder = new FolderCare(rules, ports, threads);
+        tickId = Metronome.setPeriodic(vertx, TICK_MS, this::tick);
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<?> stop() {
+        isStopped = true;
+        vertx.cancelTimer(tickId);
+        return services.threads().close();
+    }
+
+    private void tick() {
+        ClusterImage image = ports.metadata().image();
+        boolean hasTieredTopics = image.topics().values().stream().anyMatch(RemoteImage::isTiered);
+        folder.tick(image, hasTieredTopics);
+        if (!isTicking && (hasTieredTopics || !led.isEmpty())) {
+            isTicking = true;
+            Future.all(ports.bus().askAll(new DescribePartitions()))
+                    .onComplete(described -> isTicking = false)
+                    .onSuccess(shards -> update(shards.list()))
+                    .onFailure(cause -> LOG.debug("the shards are not available", cause));
+        }
+    }
+
+    private void update(List<DescribePartitions.Reply> shards) {
+        Map<PartitionKey, Long> highWatermarks = new HashMap<>();
+        shards.forEach(shard -> shard.partitions().forEach(it -> highWatermarks.put(it.key(), it.highWatermark())));
+        ClusterImage image = ports.metadata().image();
+        Map<PartitionKey, LedPartition> before = led;
+        led = new LinkedHashMap<>();
+        for (TopicImage topic : image.topics().values()) {
+            if (RemoteImage.isTiered(topic)) {
+                RemoteStorageConfig config =
+                        RemoteStorageConfig.of(ports.layers().apply(image), topic.configs());
+                for (PartitionImage partition : topic.partitions()) {
+                    PartitionKey key = PartitionKey.of(topic, partition.index());
+                    long highWatermark = highWatermarks.getOrDefault(key, 0L);
+                    boolean isUsed = highWatermark > 0 || image.remote().log(topic.id(), partition.index()) != null;
+                    if (partition.leader() == ports.nodeId() && isUsed) {
+                        LedPartition known = before.get(key);
+                        LedPartition now = known != null && known.leaderEpoch() == partition.leaderEpoch()
+                                ? Objects.requireNonNull(before.remove(key))
+                                : new LedPartition(key, partition.leaderEpoch(), config, services);
+                        now.update(config, highWatermark);
+                        led.put(key, now);
+                    }
+                }
+            }
+        }
+        before.values().forEach(preparations::remove);
+        before.values().forEach(transfers::remove);
+        led.values().forEach(preparations::add);
+        ports.status()
+                .update(led.values().stream()
+                        .map(LedPartition::totals)
+                        .reduce(TieringStatus.Totals.NONE, TieringStatus.Totals::plus));
+    }
+
+    private Future<?> prepare(LedPartition partition) {
+        return isStopped
+                ? Future.succeededFuture()
+                : partition.prepare().onSuccess(hasWork -> {
+                    if (hasWork) {
+                        transfers.add(partition);
+                    }
+                });
+    }
+
+    /** A partition with more work queues again, so that a long backlog delays no other partition. */
+    private Future<?> transfer(LedPartition partition) {
+        return isStopped
+                ? Future.succeededFuture()
+                : partition.transfer().onSuccess(hasSucceeded -> {
+                    if (hasSucceeded) {
+                        preparations.add(partition);
+                    }
+                });
+    }
+
+    private Future<?> throttle(long bytes) {
+        String rate = ports.layers().apply(ports.metadata().image()).value(RATE_KEY);
+        long nowMs = SteadyClock.nowMs();
+        long beginMs = Math.max(nowMs, throttledUntilMs);
+        throttledUntilMs = beginMs + (rate == null ? 0 : bytes * 1_000 / Long.parseLong(rate.strip()));
+        return beginMs == nowMs ? Future.succeededFuture() : vertx.timer(beginMs - nowMs);
+    }
+}

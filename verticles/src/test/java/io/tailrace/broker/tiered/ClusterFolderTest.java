@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.tiered;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.broker.backup.store.DirectoryStore;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ImageBuilder;
+import io.tailrace.cluster.metadata.MetadataRecord;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.RemoteChange;
+import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.metadata.RemoteSpan;
+import io.tailrace.log.LogRead;
+import io.tailrace.log.LogSlice;
+import io.tailrace.log.disk.Disk;
+import io.tailrace.log.disk.RealDisk;
+import io.tailrace.log.disk.SharedFile;
+import io.tailrace.log.disk.StorageException;
+import io.tailrace.log.txn.AbortedTransaction;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Objects in a real directory: how they are written, read and swept. */
+class ClusterFolderTest {
+    private static final Uuid STORE_ID = new Uuid(1, 2);
+    private static final PartitionKey KEY = new PartitionKey(new Uuid(3, 4), "t", 0);
+    private static final int LEADER_EPOCH = 5;
+    private static final Optional<String> SECRET = Optional.of("the secret of the tests");
+
+    /** An object of format 1 with the offsets 0 and 1, and an aborted transaction. */
+    private static final String SAMPLE =
+            "UoDkphSUjg8r5twof35l00WcV7yNjuxmpjPFSAaPYs+6iazf837cci5A2bJnllt7b9/fqvz6YAy2x9Fk"
+                    + "sUeF06dhaGeWVQKAjYc5Pn7tbqcHcWK3u+iSfbuU6soaZQsOb52callNsBPbP/hWGiRvvV9IAkt+AfXH"
+                    + "SUoaZdsvmwNOfT7kAt8zDIQWft+/fUIJXEwqCf5gBYoYD5E8dVofzrwDOu44gmdsBRyoYHOKqg==";
+
+    @TempDir
+    private Path dir;
+
+    private DirectoryStore store;
+    private ClusterFolder folder;
+    private RemoteLog log = RemoteLog.empty(2, 0);
+    private final LogFolder logFolder = LogFolder.of(KEY, log);
+    private final List<AbortedTransaction> aborted = List.of(new AbortedTransaction(7, 0, 9, 0));
+
+    @BeforeEach
+    void open() throws IOException {
+        store = new DirectoryStore(dir, 60_000);
+        folder = new ClusterFolder(store, STORE_ID, SECRET);
+        folder.create();
+    }
+
+    @AfterEach
+    void close() {
+        store.close();
+    }
+
+    @Test
+    void rejectsAnotherStoreAndAnotherSecret() throws IOException {
+        folder.check();
+        assertThatThrownBy(new ClusterFolder(store, new Uuid(1, 3), SECRET)::check)
+                .hasMessageContaining("the same place on all nodes");
+        assertThatThrownBy(new ClusterFolder(store, STORE_ID, Optional.empty())::check)
+                .hasMessageContaining("remote.storage.secret");
+    }
+
+    /** Aiven's issue 590 and KAFKA-16780: one object has the records, their index and their aborted transactions. */
+    @Test
+    void writesAndReadsTheFirstFormat() throws IOException {
+        RemoteSpan span = upload(LEADER_EPOCH, 1).object();
+
+        assertThat(files()).containsExactly("00000000000000000002-5-0000000000000001");
+        byte[] stored = Files.readAllBytes(path(span));
+        assertThat(Base64.getEncoder().encodeToString(stored)).isEqualTo(SAMPLE);
+        assertThat(new String(stored, StandardCharsets.ISO_8859_1)).doesNotContain("private");
+        assertThat(folder.index(logFolder, span))
+                .isEqualTo(new ObjectIndex(
+                        0, 101, List.of(new ObjectIndex.Block(0, batch().remaining(), 2, 101)), aborted, List.of()));
+        assertThat(ByteBuffer.wrap(folder.read(logFolder.resolve(LogFolder.leaf(span)), 0, batch().remaining())))
+                .isEqualTo(batch());
+    }
+
+    @Test
+    void uploadsNoCorruptBatch() throws IOException {
+        for (int position : List.of(7, 8, 11, 16, 30, batch().remaining() - 1)) {
+            ByteBuffer corrupt = batch();
+            corrupt.put(position, (byte) (corrupt.get(position) ^ 0x40));
+            assertThatThrownBy(() -> upload(corrupt, LEADER_EPOCH, 1))
+                    .as("byte %d", position)
+                    .isInstanceOf(StorageException.class);
+        }
+        assertThat(files()).isEmpty();
+    }
+
+    @Test
+    void aSweepDeletesExactlyWhatNoImageCanList() throws IOException {
+        List<String> listed = new ArrayList<>();
+        for (int i = 0; i < 40; i++) {
+            if (i % 7 == 0) {
+                upload(LEADER_EPOCH - i % 2, 99); // an orphan, in a group or not
+            }
+            RemoteChange.Add add = upload(LEADER_EPOCH, i);
+            log = log.append(add.object(), add.lastEpoch());
+            listed.add(LogFolder.leaf(add.object()));
+        }
+        upload(LEADER_EPOCH - 1, 99);
+        listed.add(LogFolder.leaf(upload(LEADER_EPOCH, 99).object())); // the leader may still add it
+        Files.createFile(logDirectory().resolve(listed.get(20) + ".tmp"));
+        listed.add(Files.createFile(logDirectory().resolve("notes.txt"))
+                .getFileName()
+                .toString());
+        log = log.trim(11);
+
+        assertThat(new Sweep(folder, image(true)).log(KEY)).isZero();
+        assertThat(files()).isEqualTo(listed.subList(5, listed.size()));
+
+        Files.delete(logDirectory().resolve(listed.get(21)));
+        Files.delete(logDirectory().resolve(listed.get(39)));
+        assertThat(new Sweep(folder, image(true)).log(KEY))
+                .as("missing objects")
+                .isEqualTo(2);
+    }
+
+    /** Redpanda's issue 15171: an interrupted deletion is completed. */
+    @Test
+    void aLogIsDeletedOnlyByAnImageThatHasSeenItsEnd() throws IOException {
+        upload(LEADER_EPOCH, 1);
+        assertThat(new Sweep(folder, ClusterImage.empty("")).endedLogs()).isZero();
+        assertThat(new Sweep(folder, image(true)).endedLogs()).isZero();
+        assertThat(files()).hasSize(1);
+
+        assertThat(new Sweep(folder, image(false)).endedLogs()).isOne();
+        assertThat(logDirectory()).doesNotExist();
+        folder.check();
+    }
+
+    private ClusterImage image(boolean hasTopic) {
+        List<Integer> one = List.of(1);
+        PartitionImage partition =
+                new PartitionImage(0, one, one, List.of(), List.of(), List.of(), List.of(), 1, LEADER_EPOCH, 0);
+        ClusterImage image = ImageBuilder.apply(
+                ClusterImage.empty(""),
+                List.of(
+                        new MetadataRecord.TopicCreated("t", KEY.topicId(), List.of(partition), Map.of()),
+                        new MetadataRecord.RemoteLogChanged(KEY.topicId(), 0, log)));
+        return hasTopic ? image : ImageBuilder.apply(image, List.of(new MetadataRecord.TopicDeleted(KEY.topicId())));
+    }
+
+    private ByteBuffer batch() {
+        byte[] value = "private".getBytes(StandardCharsets.UTF_8);
+        return MemoryRecords.withRecords(
+                        log.endOffset(),
+                        Compression.NONE,
+                        4,
+                        new SimpleRecord(100, value),
+                        new SimpleRecord(101, value))
+                .buffer();
+    }
+
+    private RemoteChange.Add upload(int leaderEpoch, long nonce) throws IOException {
+        return upload(batch(), leaderEpoch, nonce);
+    }
+
+    private RemoteChange.Add upload(ByteBuffer batch, int leaderEpoch, long nonce) throws IOException {
+        int bytes = batch.remaining();
+        SharedFile segment = new SharedFile(new RealDisk().open(dir.resolve("segment"), Disk.OpenMode.TRUNCATE));
+        try {
+            segment.file().write(batch, 0);
+            LogRead.Records records = new LogRead.Records(
+                    List.of(new LogSlice.OfFile(segment, 0, bytes)), bytes, log.endOffset(), log.endOffset() + 2);
+            return new ObjectWriter(folder, logFolder, log, leaderEpoch).write(records, aborted, nonce, 0);
+        } finally {
+            segment.release();
+        }
+    }
+
+    private Path logDirectory() {
+        return dir.resolve("tiered-AAAAAAAAAAEAAAAAAAAAAg/AAAAAAAAAAMAAAAAAAAABA.0.2");
+    }
+
+    private Path path(RemoteSpan span) {
+        return logDirectory().resolve(LogFolder.leaf(span));
+    }
+
+    private List<String> files() throws IOException {
+        try (Stream<Path> files = Files.list(logDirectory())) {
+            return files.map(file -> file.getFileName().toString()).sorted().toList();
+        }
+    }
+}
