@@ -39,6 +39,8 @@ import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
  * only through Kafka's protocol. It runs in the scheduler's events, and takes no simulated time.
  */
 final class Client {
+    /** The name of a count. */
+    static final String FAILED_PRODUCE = "failed produce requests";
 
     private static final long REQUEST_TIMEOUT_MS = 10_000;
     private static final int FIRST_HOST = 100;
@@ -202,7 +204,12 @@ final class Client {
                 response.responses().iterator().next().partitionResponses().getFirst();
         return this.<ProduceResponseData>sendToLeader(
                         partition, request, version, it -> only.apply(it).errorCode())
-                .map(only);
+                .map(only)
+                .andThen(result -> {
+                    if (result.failed() || result.result().errorCode() != 0) {
+                        cluster.count(FAILED_PRODUCE);
+                    }
+                });
     }
 
     /** Returns the committed offset of a group, or -1. Fails with {@link DisconnectException} after any error. */

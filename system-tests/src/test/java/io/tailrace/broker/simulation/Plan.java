@@ -126,6 +126,10 @@ record Plan(
         settings.put("group.consumer.min.session.timeout.ms", "8000");
         settings.put("group.consumer.heartbeat.interval.ms", "1000");
         settings.put("group.consumer.min.heartbeat.interval.ms", "1000");
+        if (scenario.isTiered()) {
+            settings.put("remote.storage.to", "/simulated/store");
+            settings.put("remote.storage.sweep.interval.ms", "15000");
+        }
         return settings;
     }
 
@@ -140,6 +144,11 @@ record Plan(
             if (syncs == Syncs.NEVER) {
                 settings.put("flush.messages", Long.toString(Long.MAX_VALUE));
             }
+        }
+        if (scenario.isTiered()) {
+            settings.put("remote.storage.enable", "true");
+            settings.put("local.retention.bytes", "1");
+            settings.computeIfPresent(TopicSettings.INTERNAL_SEGMENT_BYTES, (key, bytes) -> "10000");
         }
         return settings;
     }

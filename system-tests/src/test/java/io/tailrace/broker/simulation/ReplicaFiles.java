@@ -37,8 +37,9 @@ final class ReplicaFiles {
     }
 
     private void compare(TopicPartition partition, Map<Integer, NavigableMap<Long, String>> replicas) {
-        // Replicas of the bulk topic delete their old segments at different times.
+        // Replicas of the bulk topic and of tiered topics delete their old segments at different times.
         long start = partition.topic().equals(Plan.EVENTS)
+                        && !cluster.plan.scenario().isTiered()
                 ? 0
                 : replicas.values().stream()
                         .mapToLong(it -> it.isEmpty() ? Long.MAX_VALUE : it.firstKey())

@@ -17,7 +17,11 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
         /** All nodes lose power, and the one that returns last has a damaged batch above its recovery point. */
         DAMAGED_TAIL,
         /** All nodes lose power, and the one that returns last has lost its logs. */
-        LOST_LOGS
+        LOST_LOGS,
+        /** As {@link #FAULTS}, with tiered topics and a faulty remote store. */
+        TIERED,
+        /** The remote store of tiered topics hangs. There is no other fault. */
+        HANGING_STORE
     }
 
     /** Returns the scenario of a seed. Each tenth seed is an overload. */
@@ -32,5 +36,9 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
         long durationMs = mistake == Mistake.RECOPY_WHILE_ELIGIBLE ? 80_000 : 40_000; // segments must close first
         return new Scenario(
                 mistake == Mistake.NO_BACK_PRESSURE ? Kind.OVERLOAD : Kind.FAULTS, seed, durationMs, mistake);
+    }
+
+    public boolean isTiered() {
+        return kind == Kind.TIERED || kind == Kind.HANGING_STORE;
     }
 }

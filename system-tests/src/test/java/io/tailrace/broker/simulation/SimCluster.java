@@ -3,6 +3,7 @@ package io.tailrace.broker.simulation;
 
 import io.tailrace.broker.simulation.platform.Network;
 import io.tailrace.broker.simulation.platform.Scheduler;
+import io.tailrace.broker.simulation.platform.SimStore;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.PartitionImage;
@@ -23,6 +24,7 @@ final class SimCluster {
     final Scheduler scheduler;
     final Plan plan;
     final Network network;
+    final SimStore store;
     final SimQuorum quorum;
     final Oracle oracle = new Oracle(this);
 
@@ -35,6 +37,7 @@ final class SimCluster {
     SimCluster(Scheduler scheduler, Plan plan, Path metadataRoot) {
         this.scheduler = scheduler;
         this.plan = plan;
+        this.store = new SimStore(scheduler);
         this.metadataRoot = metadataRoot;
         this.network = new Network(scheduler, Plan.NETWORK_BYTES_PER_SECOND, plan.networkLatencyNanos());
         this.quorum = new SimQuorum(scheduler, network);

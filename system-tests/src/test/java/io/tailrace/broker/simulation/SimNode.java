@@ -3,12 +3,14 @@ package io.tailrace.broker.simulation;
 
 import io.tailrace.broker.ClusterLinks;
 import io.tailrace.broker.NodeCore;
+import io.tailrace.broker.backup.store.ObjectStore;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.controller.MetaProperties;
 import io.tailrace.broker.replication.LinkReplicaTransport;
 import io.tailrace.broker.replication.ReplicaTransport;
 import io.tailrace.broker.simulation.platform.SimProcess;
 import io.tailrace.broker.simulation.platform.SimVertx;
+import io.tailrace.broker.tiered.TieringRules;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.log.LogDirectories;
 import io.tailrace.log.disk.Disk;
@@ -122,6 +124,11 @@ final class SimNode implements ClusterLinks {
     @Override
     public ReplicaTransport replicaTransport(Vertx owner) {
         return new LinkReplicaTransport(owner, streams);
+    }
+
+    @Override
+    public ObjectStore remoteStore(Vertx owner, TieringRules rules) {
+        return cluster.store;
     }
 
     @Override

@@ -76,8 +76,15 @@ public final class Simulation {
             case FAULTS -> injectFaults(scenario.durationMs());
             case OVERLOAD -> overload(scenario.durationMs());
             case DAMAGED_TAIL, LOST_LOGS -> damageTheLastToReturn(scenario);
+            case TIERED -> injectStoreFaults(scenario.durationMs());
+            case HANGING_STORE -> hangStore(scenario.durationMs());
         }
         checkProgress();
+        if (scenario.isTiered()) {
+            await("uploads do not catch up, or orphans stay", new RemoteRules(cluster)::defects);
+            scheduler.runFor(4_000); // the replicas delete their segments
+            await("records are missing from the store", workload::readAll, cluster::defects);
+        }
         if (scheduler.violations().isEmpty()) {
             checkHistory();
         }
@@ -115,6 +122,28 @@ public final class Simulation {
         last.start();
     }
 
+    private void injectStoreFaults(long durationMs) {
+        cluster.store.setFaultPercent(scheduler.newRandom().nextInt(15));
+        for (long delayMs = 0; delayMs < durationMs; delayMs += durationMs / 4) {
+            scheduler.afterMs(delayMs, workload::readFromStart);
+        }
+        injectFaults(durationMs);
+        cluster.store.setFaultPercent(0);
+    }
+
+    /** A store that hangs fails no produce request, costs no in-sync replica, and stops no client. */
+    private void hangStore(long durationMs) {
+        await("nothing is uploaded", new RemoteRules(cluster)::unused);
+        cluster.store.setHangs(true);
+        workload.readFromStart();
+        long failedBefore = cluster.countOf(Client.FAILED_PRODUCE);
+        watchForCollapse(durationMs);
+        if (cluster.countOf(Client.FAILED_PRODUCE) > failedBefore) {
+            scheduler.violation("produce requests have failed while the store hung");
+        }
+        cluster.store.setHangs(false);
+    }
+
     /** Overload slows clients down. It never costs an in-sync replica, and never stops a client. */
     private void overload(long durationMs) {
         SplittableRandom random = scheduler.newRandom();
@@ -126,6 +155,10 @@ public final class Simulation {
             cluster.network.setBandwidth(slowest.id(), bytesPerSecond);
         }
         workload.flood(durationMs);
+        watchForCollapse(durationMs);
+    }
+
+    private void watchForCollapse(long durationMs) {
         for (long elapsedMs = 0;
                 elapsedMs < durationMs && scheduler.violations().isEmpty();
                 elapsedMs += CHECK_INTERVAL_MS) {

@@ -9,6 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -69,6 +71,23 @@ class SimulationTest {
         assertThat(report.violations())
                 .as(() -> fault + "? " + describe(report))
                 .isEmpty();
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void aFaultyStoreLosesNothingAndKeepsNoOrphan(long seed) {
+        Report report = SIMULATOR.run(new Scenario(Scenario.Kind.TIERED, seed, 40_000, Mistake.NONE), directory);
+
+        assertThat(report.violations()).as(() -> describe(report)).isEmpty();
+    }
+
+    /** Aiven's issue 820. */
+    @Test
+    @Tag("cluster")
+    void producersContinueWhileTheStoreHangsForTenMinutes() {
+        Report report = SIMULATOR.run(new Scenario(Scenario.Kind.HANGING_STORE, 1, 600_000, Mistake.NONE), directory);
+
+        assertThat(report.violations()).as(() -> describe(report)).isEmpty();
     }
 
     /** A second class loader gives all objects other identity hashes, and starts with fresh static fields. */

@@ -94,6 +94,16 @@ final class Workload {
                 .toList());
     }
 
+    /** Starts a consumer that reads the records that are acknowledged now. */
+    void readFromStart() {
+        Client client = new Client(cluster);
+        for (TopicPartition partition : Plan.partitions(Plan.EVENTS)) {
+            PartitionConsumer consumer = new PartitionConsumer(this, client, partition, Operation.Mode.ASSIGN, 0, 0);
+            long end = acknowledgedEnd(partition);
+            clients.add(client.repeat(() -> isRunning && consumer.position() < end, consumer::poll));
+        }
+    }
+
     boolean isRunning() {
         return isRunning;
     }

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.simulation;
+
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.RemoteImage;
+import io.tailrace.cluster.metadata.RemoteLog;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+
+/** Compares the remote store with the metadata. */
+record RemoteRules(SimCluster cluster) {
+    /** Returns the logs that have orphans or lack objects, and the partitions that have not used the store. */
+    List<String> defects() {
+        RemoteImage remote = cluster.image().remote();
+        String root = "tiered-" + remote.storeId().orElse(Uuid.ZERO_UUID) + "/";
+        Map<String, Long> surplus = new TreeMap<>();
+        cluster.store.names().stream()
+                .filter(name -> name.startsWith(root) && !name.equals(root + "store"))
+                .forEach(name -> surplus.merge(name.substring(root.length(), name.lastIndexOf('/')), 1L, Long::sum));
+        remote.logs()
+                .forEach((topicId, logs) -> logs.forEach((partition, log) -> log.spans()
+                        .forEach(span -> surplus.merge(
+                                topicId + "." + partition + "." + log.generation(), -span.objectCount(), Long::sum))));
+        List<String> defects = new ArrayList<>();
+        surplus.forEach((folder, count) -> {
+            if (count != 0) {
+                defects.add(folder + " has " + count + " objects more than it lists");
+            }
+        });
+        Uuid events = cluster.image().topic(Plan.EVENTS).orElseThrow().id();
+        for (TopicPartition partition : Plan.partitions(Plan.EVENTS)) {
+            RemoteLog log = remote.log(events, partition.partition());
+            if (log == null || log.spans().isEmpty() || log.startOffset() > 0) {
+                defects.add(partition + " has " + log);
+            } else if (!isUploaded(
+                    partition,
+                    cluster.image()
+                            .partition(Plan.EVENTS, partition.partition())
+                            .orElseThrow(),
+                    log)) {
+                defects.add(partition + " has closed segments beyond " + log.endOffset());
+            }
+        }
+        return defects;
+    }
+
+    /** Returns a defect until the store has an object of records. */
+    List<String> unused() {
+        return cluster.store.names().size() > Plan.PARTITIONS
+                ? List.of()
+                : List.of("the store has " + cluster.store.names());
+    }
+
+    private boolean isUploaded(TopicPartition name, PartitionImage partition, RemoteLog log) {
+        return cluster.host(partition.leader())
+                .map(leader -> ReplicaFiles.segments(leader, name).stream()
+                        .allMatch(file ->
+                                Long.parseLong(file.getFileName().toString().substring(0, 20)) <= log.endOffset()))
+                .orElse(false);
+    }
+}
