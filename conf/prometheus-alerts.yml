@@ -144,6 +144,26 @@ groups:
         annotations:
           summary: "The backup was last read back {{ $value | humanizeDuration }} ago; see tailrace backup status, and raise backup.verify.bytes.per.second if a pass takes too long"
 
+      - alert: TailraceUploadsAreStuck
+        expr: tailrace_remote_upload_lag_seconds > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not uploaded a tiered partition for {{ $value | humanizeDuration }}, and its disk fills"
+
+      - alert: TailraceRemoteStoreFails
+        expr: increase(tailrace_remote_errors_total[5m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use the remote store ({{ $labels.operation }}); its log has the cause"
+
+      - alert: TailraceRemoteObjectsAreMissing
+        expr: tailrace_remote_missing_objects > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The remote store has lost {{ $value }} objects; the log of {{ $labels.instance }} names their partitions"
+
       - alert: TailraceMirrorHasProblems
         expr: max by (job) (tailrace_mirror_problems) > 0
         for: 5m
