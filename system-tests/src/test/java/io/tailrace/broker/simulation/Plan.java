@@ -59,7 +59,7 @@ record Plan(
     }
 
     static Plan of(Scenario scenario, SplittableRandom random) {
-        if (scenario.kind() != Scenario.Kind.FAULTS) {
+        if (scenario.kind() != Scenario.Kind.FAULTS && scenario.kind() != Scenario.Kind.TIERED) {
             return of(scenario, random, Syncs.ALWAYS, 2, List.of());
         }
         if (scenario.mistake() != Mistake.NONE) {
@@ -148,7 +148,9 @@ record Plan(
         if (scenario.isTiered()) {
             settings.put("remote.storage.enable", "true");
             settings.put("local.retention.bytes", "1");
-            settings.computeIfPresent(TopicSettings.INTERNAL_SEGMENT_BYTES, (key, bytes) -> "10000");
+            settings.computeIfPresent(
+                    TopicSettings.INTERNAL_SEGMENT_BYTES,
+                    (key, bytes) -> scenario.kind() == Scenario.Kind.TIERED ? "10000" : "100000");
         }
         return settings;
     }

@@ -31,6 +31,8 @@ public final class Simulation {
     /** Under overload, each client must complete a request in this time. */
     private static final long MAX_STALL_MS = 15_000;
 
+    private static final long MAX_RESUME_MS = 30_000;
+
     private final Scheduler scheduler;
     private final SimCluster cluster;
     private final Workload workload;
@@ -142,6 +144,11 @@ public final class Simulation {
             scheduler.violation("produce requests have failed while the store hung");
         }
         cluster.store.setHangs(false);
+        int objects = cluster.store.names().size();
+        scheduler.runFor(MAX_RESUME_MS);
+        if (cluster.store.names().size() == objects) {
+            scheduler.violation("uploads have not resumed");
+        }
     }
 
     /** Overload slows clients down. It never costs an in-sync replica, and never stops a client. */

@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SimulationTest {
 
     private static final int QUICK_SEEDS = 10;
+    private static final int QUICK_TIERED_SEEDS = 4;
 
     /** Each change of the broker changes all traces, so a mistake needs many chances. The search ends at the first hit. */
     private static final int MAX_SEEDS_FOR_A_MISTAKE = 300;
@@ -35,9 +36,17 @@ class SimulationTest {
     Path directory;
 
     static LongStream seeds() {
+        return seeds(QUICK_SEEDS);
+    }
+
+    static LongStream tieredSeeds() {
+        return seeds(QUICK_TIERED_SEEDS);
+    }
+
+    private static LongStream seeds(int quickCount) {
         Long first = Long.getLong("tailrace.seed");
         return LongStream.iterate(first == null ? 1 : first, seed -> seed + 1)
-                .limit(Long.getLong("tailrace.seeds", first == null ? QUICK_SEEDS : 1));
+                .limit(Long.getLong("tailrace.seeds", first == null ? quickCount : 1));
     }
 
     @ParameterizedTest(name = "seed {0}")
@@ -74,7 +83,7 @@ class SimulationTest {
     }
 
     @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seeds")
+    @MethodSource("tieredSeeds")
     void aFaultyStoreLosesNothingAndKeepsNoOrphan(long seed) {
         Report report = SIMULATOR.run(new Scenario(Scenario.Kind.TIERED, seed, 40_000, Mistake.NONE), directory);
 

@@ -12,6 +12,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
@@ -20,13 +22,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The folder of one cluster in the store. Names are relative to it. Methods block, and are thread-safe.
  *
- * <p>Objects are always in the frames of {@link EncryptedUpload}, which serve as their checksums. Without a secret the
- * key is public.
+ * <p>With a secret, objects are in the frames of {@link EncryptedUpload}. Without one they are plain, which takes less CPU.
  */
 final class ClusterFolder {
     private static final String MARKER = "store";
     private static final int MAX_MARKER_BYTES = 1_024;
-    private static final int KEY_BYTES = 32;
+    private static final int MAX_INDEX_BYTES = 4 << 20;
+    private static final int VERIFIED_BYTES_PER_REQUEST = 4 << 20;
 
     private final ObjectStore store;
     private final String root;
@@ -42,7 +44,7 @@ final class ClusterFolder {
     private synchronized StoreKey key() {
         StoreKey known = key;
         if (known == null) {
-            known = secret.map(it -> StoreKey.of(it, root)).orElseGet(() -> new StoreKey(new byte[KEY_BYTES]));
+            known = StoreKey.of(secret.orElseThrow(), root);
             key = known;
         }
         return known;
@@ -97,29 +99,90 @@ final class ClusterFolder {
         store.requireFolder(root);
     }
 
-    EncryptedUpload upload(String name) throws IOException {
-        return new EncryptedUpload(store, key(), path(name));
+    ObjectStore.Upload upload(String name) throws IOException {
+        return secret.isPresent() ? new EncryptedUpload(store, key(), path(name)) : store.create(path(name));
     }
 
     /** Reads a whole object back. */
-    void verify(String name, long bytes) throws IOException {
-        new ObjectVerifier(store, key(), unlimited -> {}).verify(path(name), content -> content, bytes);
+    void verify(String name, ObjectIndex index, RemoteSpan.ObjectRef object) throws IOException {
+        if (secret.isPresent()) {
+            new ObjectVerifier(store, key(), unlimited -> {})
+                    .verify(path(name), content -> content, (long) object.recordBytes() + object.indexBytes());
+            return;
+        }
+        List<ObjectIndex.Block> blocks = index.blocks();
+        for (int from = 0, to = 1; from < blocks.size(); from = to++) {
+            int position = blocks.get(from).position();
+            while (to < blocks.size() && blocks.get(to).endPosition() - position <= VERIFIED_BYTES_PER_REQUEST) {
+                to++;
+            }
+            read(name, blocks.subList(from, to));
+        }
+        index(name, object.recordBytes(), object.indexBytes());
     }
 
-    byte[] read(String name, int position, int length) throws IOException {
-        byte[] bytes = new byte[length];
-        try (InputStream in = new DecryptedRange(store, key(), path(name), position, length)) {
-            if (in.readNBytes(bytes, 0, length) < length) {
-                throw DamagedObjectException.incomplete(path(name));
+    /** Returns the batches of adjacent blocks, after checking them. */
+    byte[] read(String name, List<ObjectIndex.Block> blocks) throws IOException {
+        int position = blocks.getFirst().position();
+        int length = blocks.getLast().endPosition() - position;
+        byte[] bytes = read(name, position, length);
+        if (bytes.length < length) {
+            throw DamagedObjectException.incomplete(path(name));
+        }
+        for (ObjectIndex.Block block : blocks) {
+            if (ObjectIndex.crc(bytes, block.position() - position, block.bytes()) != block.crc()) {
+                throw new DamagedObjectException(
+                        "the object " + path(name) + " is damaged after byte " + block.position());
             }
         }
         return bytes;
     }
 
+    /** Returns fewer bytes where the object ends. */
+    private byte[] read(String name, int position, int length) throws IOException {
+        if (secret.isPresent()) {
+            try (InputStream in = new DecryptedRange(store, key(), path(name), position, length)) {
+                byte[] bytes = new byte[length];
+                int count = in.readNBytes(bytes, 0, length);
+                return count == length ? bytes : Arrays.copyOf(bytes, count);
+            }
+        }
+        try {
+            return store.read(path(name), position, length);
+        } catch (NoSuchFileException missing) {
+            throw new DamagedObjectException("the object " + path(name) + " is missing", missing);
+        }
+    }
+
     /** Reads the index of the span's last object. */
     ObjectIndex index(LogFolder log, RemoteSpan span) throws IOException {
-        RemoteSpan.ObjectRef object = span.object();
-        return ObjectIndex.decode(read(log.resolve(LogFolder.leaf(span)), object.recordBytes(), object.indexBytes()));
+        return index(
+                log.resolve(LogFolder.leaf(span)),
+                span.object().recordBytes(),
+                span.object().indexBytes());
+    }
+
+    private ObjectIndex index(String name, int position, int length) throws IOException {
+        return ObjectIndex.decode(read(name, position, length), path(name));
+    }
+
+    /** Returns the span of the given level that ends with a listed object. */
+    RemoteSpan span(LogFolder log, LogFolder.Leaf leaf, int level) throws IOException {
+        String name = log.resolve(leaf.name());
+        byte[] encoded = read(name, leaf.recordBytes(), MAX_INDEX_BYTES);
+        return ObjectIndex.decode(encoded, path(name))
+                .span(
+                        new RemoteSpan.ObjectRef(leaf.leaderEpoch(), leaf.nonce(), leaf.recordBytes(), encoded.length),
+                        level);
+    }
+
+    /** Returns the members of a group, even if the object that lists them is lost. */
+    List<RemoteSpan> members(LogFolder log, RemoteSpan group) throws IOException {
+        try {
+            return index(log, group).members(group);
+        } catch (DamagedObjectException lost) {
+            return new LostGroup(this, log, group).findMembers().orElseThrow(() -> lost);
+        }
     }
 
     void list(String folder, Consumer<String> leaves) throws IOException {

@@ -197,7 +197,7 @@ final class LedPartition {
     /** Lets retention see the oldest objects one by one. */
     private Future<Void> split(RemoteLog remote) {
         RemoteSpan group = remote.spans().getFirst();
-        return inStore(folder -> folder.index(LogFolder.of(key, remote), group).members(group))
+        return inStore(folder -> folder.members(LogFolder.of(key, remote), group))
                 .compose(members -> change(new RemoteChange.Split(members)))
                 .onFailure(cause -> {
                     nextSplitMs = SteadyClock.nowMs() + sweepDelayMs();

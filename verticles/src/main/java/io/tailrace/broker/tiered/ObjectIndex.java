@@ -11,6 +11,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.zip.CRC32C;
 
 /**
  * The index at the end of an object; docs/storage-format.md has its bytes.
@@ -27,56 +28,73 @@ record ObjectIndex(
         List<RemoteSpan> siblings) {
     private static final byte VERSION = 1;
     private static final int HEADER_BYTES = 25;
-    private static final int BLOCK_BYTES = 20;
+    private static final int BLOCK_BYTES = 24;
     private static final int ABORTED_BYTES = 24;
 
     /** Whole batches, and the unit of downloads. */
-    record Block(int position, int bytes, long endOffset, long maxTimestampMs) {}
+    record Block(int position, int bytes, int crc, long endOffset, long maxTimestampMs) {
+        int endPosition() {
+            return position + bytes;
+        }
+    }
 
-    /** Returns the span of this object alone. */
-    RemoteSpan span(RemoteSpan.ObjectRef object) {
-        return new RemoteSpan(
-                0, startOffset, blocks.getLast().endOffset(), object.recordBytes(), maxTimestampMs, object);
+    static int crc(byte[] bytes, int from, int length) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, from, length);
+        return (int) crc.getValue();
+    }
+
+    /** Returns the span of the given level that ends with this object. At level 0 it is this object alone. */
+    RemoteSpan span(RemoteSpan.ObjectRef object, int level) {
+        List<RemoteSpan> parts = new ArrayList<>(siblings);
+        parts.removeIf(sibling -> sibling.level() >= level);
+        parts.add(new RemoteSpan(
+                0, startOffset, blocks.getLast().endOffset(), object.recordBytes(), maxTimestampMs, object));
+        return RemoteSpan.of(level, parts);
     }
 
     /** Returns the members of a group that ends with this object. */
     List<RemoteSpan> members(RemoteSpan group) {
         int level = group.level() - 1;
-        List<RemoteSpan> members = new ArrayList<>();
-        List<RemoteSpan> ofLast = new ArrayList<>();
-        for (RemoteSpan sibling : siblings) {
-            if (sibling.level() <= level) {
-                (sibling.level() == level ? members : ofLast).add(sibling);
-            }
-        }
-        ofLast.add(span(group.object()));
-        members.add(RemoteSpan.of(level, ofLast));
+        List<RemoteSpan> members = new ArrayList<>(siblings);
+        members.removeIf(sibling -> sibling.level() != level);
+        members.add(span(group.object(), level));
         return members;
     }
 
     byte[] encode() {
         byte[] spans = RemoteLogCodec.encode(siblings);
-        ByteBuffer out = ByteBuffer.allocate(
-                HEADER_BYTES + blocks.size() * BLOCK_BYTES + aborted.size() * ABORTED_BYTES + spans.length);
+        ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES
+                + blocks.size() * BLOCK_BYTES
+                + aborted.size() * ABORTED_BYTES
+                + spans.length
+                + Integer.BYTES);
         out.put(VERSION).putLong(startOffset).putLong(maxTimestampMs).putInt(blocks.size());
-        blocks.forEach(it -> out.putInt(it.bytes()).putLong(it.endOffset()).putLong(it.maxTimestampMs()));
+        blocks.forEach(it ->
+                out.putInt(it.bytes()).putInt(it.crc()).putLong(it.endOffset()).putLong(it.maxTimestampMs()));
         out.putInt(aborted.size());
         aborted.forEach(
                 it -> out.putLong(it.producerId()).putLong(it.firstOffset()).putLong(it.lastOffset()));
-        return out.put(spans).array();
+        out.put(spans);
+        return out.putInt(crc(out.array(), 0, out.position())).array();
     }
 
-    static ObjectIndex decode(byte[] bytes) throws IOException {
+    static ObjectIndex decode(byte[] bytes, String object) throws IOException {
+        ByteBuffer in = ByteBuffer.wrap(bytes);
+        int length = bytes.length - Integer.BYTES;
+        if (length <= 0 || in.getInt(length) != crc(bytes, 0, length)) {
+            throw new DamagedObjectException("the index of the object " + object + " is damaged");
+        }
         try {
-            ByteBuffer in = ByteBuffer.wrap(bytes);
             if (in.get() != VERSION) {
-                throw new IOException("an object has format " + bytes[0] + ", which needs a newer release");
+                throw new IOException(
+                        "the object " + object + " has format " + bytes[0] + ", which needs a newer release");
             }
             long startOffset = in.getLong();
             long maxTimestampMs = in.getLong();
             List<Block> blocks = new ArrayList<>();
             for (int left = in.getInt(), position = 0; left > 0; left--) {
-                blocks.add(new Block(position, in.getInt(), in.getLong(), in.getLong()));
+                blocks.add(new Block(position, in.getInt(), in.getInt(), in.getLong(), in.getLong()));
                 position += blocks.getLast().bytes();
             }
             List<AbortedTransaction> aborted = new ArrayList<>();
@@ -86,7 +104,7 @@ record ObjectIndex(
             return new ObjectIndex(
                     startOffset, maxTimestampMs, blocks, aborted, RemoteLogCodec.decode(bytes, in.position()));
         } catch (BufferUnderflowException | IllegalArgumentException | MetadataFormatException e) {
-            throw new DamagedObjectException("the index of an object is malformed", e);
+            throw new DamagedObjectException("the index of the object " + object + " is malformed", e);
         }
     }
 }

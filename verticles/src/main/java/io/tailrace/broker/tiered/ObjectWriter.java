@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiered;
 
-import io.tailrace.broker.backup.store.EncryptedUpload;
+import io.tailrace.broker.backup.store.ObjectStore;
 import io.tailrace.cluster.metadata.RemoteChange;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.RemoteSpan;
@@ -35,14 +35,15 @@ record ObjectWriter(ClusterFolder folder, LogFolder logFolder, RemoteLog log, in
      */
     RemoteChange.Add write(LogRead.Records records, List<AbortedTransaction> aborted, long nonce, long nowMs)
             throws IOException {
-        String name = logFolder.resolve(LogFolder.leaf(records.endOffset(), leaderEpoch, nonce));
+        String name = logFolder.resolve(LogFolder.leaf(records.endOffset(), leaderEpoch, nonce, records.sizeBytes()));
         LogSlice.OfFile slice = (LogSlice.OfFile) records.slices().getFirst();
         List<ObjectIndex.Block> blocks = new ArrayList<>();
         RecordBatchView batch = new RecordBatchView();
         long endOffset = records.baseOffset();
         int lastEpoch = -1;
+        ObjectIndex index;
         RemoteSpan span;
-        try (EncryptedUpload upload = folder.upload(name)) {
+        try (ObjectStore.Upload upload = folder.upload(name)) {
             ByteBuffer buffer = ByteBuffer.allocate(Math.min(BLOCK_BYTES, slice.sizeBytes()));
             for (int position = 0;
                     position < slice.sizeBytes();
@@ -56,22 +57,24 @@ record ObjectWriter(ClusterFolder folder, LogFolder logFolder, RemoteLog log, in
                     maxTimestampMs = Math.max(maxTimestampMs, batch.maxTimestamp());
                     lastEpoch = batch.partitionLeaderEpoch();
                 }
-                blocks.add(new ObjectIndex.Block(position, batch.nextPosition(), endOffset, maxTimestampMs));
-                upload.write(bytes.limit(batch.nextPosition()));
+                int length = batch.nextPosition();
+                int crc = ObjectIndex.crc(bytes.array(), 0, length);
+                blocks.add(new ObjectIndex.Block(position, length, crc, endOffset, maxTimestampMs));
+                upload.write(bytes.array(), length);
             }
             if (endOffset != records.endOffset()) {
                 throw corrupt(slice.sizeBytes());
             }
             long newestMs =
                     blocks.stream().mapToLong(ObjectIndex.Block::maxTimestampMs).reduce(-1, Math::max);
-            ObjectIndex index = new ObjectIndex(
+            index = new ObjectIndex(
                     log.endOffset(), newestMs < 0 ? nowMs : newestMs, blocks, aborted, log.nextSiblings());
             byte[] encoded = index.encode();
-            upload.write(ByteBuffer.wrap(encoded));
+            upload.write(encoded, encoded.length);
             upload.finish();
-            span = index.span(new RemoteSpan.ObjectRef(leaderEpoch, nonce, slice.sizeBytes(), encoded.length));
+            span = index.span(new RemoteSpan.ObjectRef(leaderEpoch, nonce, slice.sizeBytes(), encoded.length), 0);
         }
-        folder.verify(name, span.bytes() + span.object().indexBytes());
+        folder.verify(name, index, span.object());
         return new RemoteChange.Add(log.generation(), span, log.nextSiblings(), lastEpoch);
     }
 

@@ -42,6 +42,7 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
     private final Disk disk;
     private final TieringStatus status;
     private final DownloadCache<ObjectIndex> indexes = new DownloadCache<>(INDEX_CACHE_BYTES, evicted -> {});
+    private final DownloadCache<List<RemoteSpan>> groups = new DownloadCache<>(INDEX_CACHE_BYTES, evicted -> {});
     private final DownloadCache<CachedBlock> blocks;
     private StoreThreads threads;
     private long nextFile;
@@ -126,14 +127,16 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
             return find(folder, log, spans.getLast().endOffset(), timestampMs);
         }
         String object = folder.resolve(LogFolder.leaf(span));
+        if (span.isGroup()) {
+            return groups.get(object + "#" + span.level(), 0, () -> inStore(it -> it.members(folder, span)))
+                    .compose(members -> find(folder, log, members, offset, timestampMs));
+        }
         return indexes.get(object, span.object().indexBytes(), () -> inStore(it -> it.index(folder, span)))
-                .compose(index -> span.isGroup()
-                        ? find(folder, log, index.members(span), offset, timestampMs)
-                        : index.blocks().stream()
-                                .filter(it -> it.endOffset() > offset && it.maxTimestampMs() >= timestampMs)
-                                .findFirst()
-                                .map(block -> Future.succeededFuture(Optional.of(new Place(object, index, block))))
-                                .orElseGet(() -> find(folder, log, span.endOffset(), timestampMs)));
+                .compose(index -> index.blocks().stream()
+                        .filter(it -> it.endOffset() > offset && it.maxTimestampMs() >= timestampMs)
+                        .findFirst()
+                        .map(block -> Future.succeededFuture(Optional.of(new Place(object, index, block))))
+                        .orElseGet(() -> find(folder, log, span.endOffset(), timestampMs)));
     }
 
     /** Runs work on a cached block, on a thread that never waits for the store. */
@@ -154,7 +157,7 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
                         throw new StorageException(
                                 Kind.NO_SPACE, rules.cacheDirectory() + " has no room for downloads");
                     }
-                    byte[] batches = folder.read(place.object(), block.position(), block.bytes());
+                    byte[] batches = folder.read(place.object(), List.of(block));
                     status.downloaded(batches.length);
                     return CachedBlock.write(disk, file, batches);
                 })

@@ -84,7 +84,7 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
                 long lacking = span.objectCount() - counts.getOrDefault(span, 0L);
                 boolean isPartlyDeleted = span.isGroup() && span.startOffset() < log.startOffset();
                 if (span.isGroup() && (lacking < 0 || isPartlyDeleted)) {
-                    doubtful.addAll(folder.index(logFolder, span).members(span));
+                    doubtful.addAll(folder.members(logFolder, span));
                 } else {
                     missing += lacking;
                 }

@@ -4,6 +4,7 @@ package io.tailrace.broker.tiered;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.broker.backup.store.DamagedObjectException;
 import io.tailrace.broker.backup.store.DirectoryStore;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ClusterImage;
@@ -26,6 +27,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +41,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Objects in a real directory: how they are written, read and swept. */
 class ClusterFolderTest {
@@ -48,10 +52,15 @@ class ClusterFolderTest {
     private static final Optional<String> SECRET = Optional.of("the secret of the tests");
 
     /** An object of format 1 with the offsets 0 and 1, and an aborted transaction. */
-    private static final String SAMPLE =
-            "UoDkphSUjg8r5twof35l00WcV7yNjuxmpjPFSAaPYs+6iazf837cci5A2bJnllt7b9/fqvz6YAy2x9Fk"
-                    + "sUeF06dhaGeWVQKAjYc5Pn7tbqcHcWK3u+iSfbuU6soaZQsOb52callNsBPbP/hWGiRvvV9IAkt+AfXH"
-                    + "SUoaZdsvmwNOfT7kAt8zDIQWft+/fUIJXEwqCf5gBYoYD5E8dVofzrwDOu44gmdsBRyoYHOKqg==";
+    private static final String PLAIN_SAMPLE =
+            "AAAAAAAAAAAAAABNAAAABAIerijRAAAAAAABAAAAAAAAAGQAAAAAAAAAZf//////////////////AAAA"
+                    + "AhoAAAABDnByaXZhdGUAGgACAgEOcHJpdmF0ZQABAAAAAAAAAAAAAAAAAAAAZQAAAAEAAABZM5hnjQAA"
+                    + "AAAAAAACAAAAAAAAAGUAAAABAAAAAAAAAAcAAAAAAAAAAAAAAAAAAAAJANkAZ9U=";
+
+    private static final String ENCRYPTED_SAMPLE =
+            "wmb/UNpkGMeDgKBA8vN1M8nkR66u0uxiZkljZ673EANGN33U0uObDz/TIMlUbYRvP73J0MD9V5p8W2vl"
+                    + "HKk0TjaqJbrULbg9VRLxtEHp6iph//ayh1WTM6ERYoCCCpe9LLcg69G1UBZTrU2ZI8lU1G4+vlQ32G/0"
+                    + "vpiVSHbKL40M9TK1YuMdS6/8SKNjXVRIGKpvLPTKaY0xPTpd+VJmWBR763bpe/hPsMeDtYBPVyxAKYKL" + "qSEx";
 
     @TempDir
     private Path dir;
@@ -65,7 +74,7 @@ class ClusterFolderTest {
     @BeforeEach
     void open() throws IOException {
         store = new DirectoryStore(dir, 60_000);
-        folder = new ClusterFolder(store, STORE_ID, SECRET);
+        folder = new ClusterFolder(store, STORE_ID, Optional.empty());
         folder.create();
     }
 
@@ -77,26 +86,72 @@ class ClusterFolderTest {
     @Test
     void rejectsAnotherStoreAndAnotherSecret() throws IOException {
         folder.check();
-        assertThatThrownBy(new ClusterFolder(store, new Uuid(1, 3), SECRET)::check)
+        assertThatThrownBy(new ClusterFolder(store, new Uuid(1, 3), Optional.empty())::check)
                 .hasMessageContaining("the same place on all nodes");
-        assertThatThrownBy(new ClusterFolder(store, STORE_ID, Optional.empty())::check)
+        assertThatThrownBy(new ClusterFolder(store, STORE_ID, SECRET)::check)
                 .hasMessageContaining("remote.storage.secret");
     }
 
     /** Aiven's issue 590 and KAFKA-16780: one object has the records, their index and their aborted transactions. */
-    @Test
-    void writesAndReadsTheFirstFormat() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void writesAndReadsTheFirstFormat(boolean isEncrypted) throws IOException {
+        folder = isEncrypted ? new ClusterFolder(store, STORE_ID, SECRET) : folder;
         RemoteSpan span = upload(LEADER_EPOCH, 1).object();
 
-        assertThat(files()).containsExactly("00000000000000000002-5-0000000000000001");
+        assertThat(files()).containsExactly("00000000000000000002-5-0000000000000001-89");
         byte[] stored = Files.readAllBytes(path(span));
-        assertThat(Base64.getEncoder().encodeToString(stored)).isEqualTo(SAMPLE);
-        assertThat(new String(stored, StandardCharsets.ISO_8859_1)).doesNotContain("private");
-        assertThat(folder.index(logFolder, span))
-                .isEqualTo(new ObjectIndex(
-                        0, 101, List.of(new ObjectIndex.Block(0, batch().remaining(), 2, 101)), aborted, List.of()));
-        assertThat(ByteBuffer.wrap(folder.read(logFolder.resolve(LogFolder.leaf(span)), 0, batch().remaining())))
-                .isEqualTo(batch());
+        assertThat(Base64.getEncoder().encodeToString(stored)).isEqualTo(isEncrypted ? ENCRYPTED_SAMPLE : PLAIN_SAMPLE);
+        assertThat(new String(stored, StandardCharsets.ISO_8859_1).contains("private"))
+                .isNotEqualTo(isEncrypted);
+        assertThat(folder.index(logFolder, span).aborted()).isEqualTo(aborted);
+        assertThat(ByteBuffer.wrap(read(span))).isEqualTo(batch());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void findsEachChangedByteAndEachTruncation(boolean isEncrypted) throws IOException {
+        folder = isEncrypted ? new ClusterFolder(store, STORE_ID, SECRET) : folder;
+        RemoteSpan span = upload(LEADER_EPOCH, 1).object();
+        ObjectIndex index = folder.index(logFolder, span);
+        byte[] stored = Files.readAllBytes(path(span));
+
+        for (int position = 0; position < stored.length; position++) {
+            byte[] changed = stored.clone();
+            changed[position] ^= 1;
+            for (byte[] damaged : List.of(changed, Arrays.copyOf(stored, position))) {
+                Files.delete(path(span)); // ext4 syncs a file that is overwritten
+                Files.write(path(span), damaged);
+                assertThatThrownBy(() -> read(span)).isInstanceOf(DamagedObjectException.class);
+                assertThatThrownBy(() -> folder.verify(logFolder.resolve(LogFolder.leaf(span)), index, span.object()))
+                        .isInstanceOf(DamagedObjectException.class);
+            }
+        }
+    }
+
+    @Test
+    void aLostObjectHidesNoOtherMemberOfItsGroups() throws IOException {
+        for (int i = 0; i < 1 + 256; i++) {
+            RemoteChange.Add add = upload(LEADER_EPOCH, -i);
+            log = log.append(add.object(), add.lastEpoch());
+        }
+        RemoteSpan group = log.spans().getLast();
+        List<RemoteSpan> members = folder.members(logFolder, group);
+        List<RemoteSpan> objects = folder.members(logFolder, members.getLast());
+
+        Files.delete(path(group));
+
+        assertThat(group.level()).isEqualTo(2);
+        assertThat(folder.members(logFolder, group)).isEqualTo(members);
+        assertThat(folder.members(logFolder, members.getLast())).isEqualTo(objects);
+        Files.delete(path(objects.getFirst()));
+        assertThatThrownBy(() -> folder.members(logFolder, group)).hasMessageContaining("is missing");
+    }
+
+    private byte[] read(RemoteSpan span) throws IOException {
+        return folder.read(
+                logFolder.resolve(LogFolder.leaf(span)),
+                folder.index(logFolder, span).blocks());
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.RemoteSpan;
 import io.tailrace.cluster.metadata.codec.MetadataRecordCodec;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -77,8 +78,12 @@ class ObjectIndexTest {
         for (int i = 0; i < 5_000; i++) {
             byte[] bytes = Arrays.copyOf(valid, 1 + random.nextInt(valid.length));
             bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
+            if (bytes.length > Integer.BYTES) { // a valid checksum lets the damage reach the parser
+                int length = bytes.length - Integer.BYTES;
+                ByteBuffer.wrap(bytes).putInt(length, ObjectIndex.crc(bytes, 0, length));
+            }
             try {
-                ObjectIndex.decode(bytes);
+                ObjectIndex.decode(bytes, "name");
             } catch (IOException expected) {
                 rejected++;
             }
@@ -91,18 +96,18 @@ class ObjectIndexTest {
         ObjectIndex index = new ObjectIndex(
                 log.endOffset(),
                 end,
-                List.of(new ObjectIndex.Block(0, OBJECT_BYTES, end, end)),
+                List.of(new ObjectIndex.Block(0, OBJECT_BYTES, 0, end, end)),
                 List.of(),
                 log.nextSiblings());
         if (!index.siblings().isEmpty()) {
             store.put(end, index.encode());
         }
-        log = log.append(index.span(new RemoteSpan.ObjectRef(0, ~end, OBJECT_BYTES, 1)), 0);
+        log = log.append(index.span(new RemoteSpan.ObjectRef(0, ~end, OBJECT_BYTES, 1), 0), 0);
     }
 
     private List<RemoteSpan> members(RemoteSpan group) throws IOException {
         List<RemoteSpan> members =
-                ObjectIndex.decode(store.get(group.endOffset())).members(group);
+                ObjectIndex.decode(store.get(group.endOffset()), "name").members(group);
         assertThat(members).hasSize(RemoteSpan.FAN_OUT);
         assertThat(RemoteSpan.of(group.level(), members)).isEqualTo(group);
         return members;

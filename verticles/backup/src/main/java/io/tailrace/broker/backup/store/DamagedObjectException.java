@@ -22,4 +22,8 @@ public final class DamagedObjectException extends IOException {
     public boolean isMissing() {
         return getCause() instanceof NoSuchFileException;
     }
+
+    public DamagedObjectException(String message) {
+        super(message);
+    }
 }

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /** Encrypts an object while it is written, in bounded memory. Must not be used after a failure. */
-public final class EncryptedUpload implements AutoCloseable {
+public final class EncryptedUpload implements ObjectStore.Upload {
 
     private static final int FIRST_FRAMES = 2;
     private static final int MAX_FRAMES = 64;
@@ -28,6 +28,11 @@ public final class EncryptedUpload implements AutoCloseable {
     /** The number of bytes written so far, before encryption. */
     public long position() {
         return nextFrame * ObjectCipher.CONTENT_BYTES + contentBytes;
+    }
+
+    @Override
+    public void write(byte[] bytes, int length) throws IOException {
+        write(ByteBuffer.wrap(bytes, 0, length));
     }
 
     /** Consumes the remaining bytes. */
@@ -53,7 +58,7 @@ public final class EncryptedUpload implements AutoCloseable {
         contentBytes = 0;
     }
 
-    /** Returns when the object is durable. */
+    @Override
     public void finish() throws IOException {
         if (contentBytes > 0) {
             endFrame();
