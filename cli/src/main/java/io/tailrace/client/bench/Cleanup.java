@@ -2,8 +2,8 @@
 package io.tailrace.client.bench;
 
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.concurrent.ConcurrentLinkedDeque;
 
 /** Runs steps in the reverse order of their addition, like a try-with-resources statement of any length. Thread-safe. */
 public final class Cleanup implements AutoCloseable {
@@ -13,15 +13,15 @@ public final class Cleanup implements AutoCloseable {
         void run() throws Exception;
     }
 
-    private final Deque<Step> steps = new ConcurrentLinkedDeque<>();
+    private final Deque<Step> steps = new ArrayDeque<>();
 
-    public void add(Step step) {
+    public synchronized void add(Step step) {
         steps.push(step);
     }
 
     /** Runs every step once, even if an earlier one fails, and then throws the first failure. */
     @Override
-    public void close() throws IOException {
+    public synchronized void close() throws IOException {
         IOException failure = null;
         for (Step step = steps.poll(); step != null; step = steps.poll()) {
             try {

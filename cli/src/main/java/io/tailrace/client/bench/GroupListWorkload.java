@@ -45,6 +45,11 @@ record GroupListWorkload(int groups) implements Workload.OneShot {
     }
 
     @Override
+    public boolean canRunOn(Target target) {
+        return target.nodes() == 1;
+    }
+
+    @Override
     public List<Measure> run(Target target, Progress progress) throws Exception {
         String topic = Clients.createTopic(target, 1, Map.of());
         String prefix = "bench-" + UUID.randomUUID() + '-';

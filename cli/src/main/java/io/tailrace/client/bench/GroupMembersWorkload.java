@@ -32,6 +32,11 @@ record GroupMembersWorkload(int members) implements Workload.OneShot {
     }
 
     @Override
+    public boolean canRunOn(Target target) {
+        return target.nodes() == 1;
+    }
+
+    @Override
     public List<Measure> run(Target target, Progress progress) throws Exception {
         String topic = Clients.createTopic(target, MEMBERS_PER_GROUP, Map.of());
         String prefix = "bench-" + UUID.randomUUID() + '-';

@@ -44,6 +44,12 @@ record GroupRebalanceWorkload(String protocol, int members) implements Workload.
         return "groups." + protocol;
     }
 
+    /** A {@link SilentMember} does not look for its coordinator among several nodes. */
+    @Override
+    public boolean canRunOn(Target target) {
+        return protocol.equals(CLASSIC) || target.nodes() == 1;
+    }
+
     @Override
     public List<Measure> run(Target target, Progress progress) throws Exception {
         String topic = Clients.createTopic(target, 2 * members, Map.of());

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.bench;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** Runs other programs to their end. */
 public final class Programs {
@@ -28,5 +32,11 @@ public final class Programs {
             throw new IOException(String.join(" ", command) + " failed: " + output);
         }
         return output;
+    }
+
+    /** Returns true if a program is on the {@code PATH}. */
+    public static boolean exists(String program) {
+        return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
+                .anyMatch(folder -> Files.isExecutable(Path.of(folder, program)));
     }
 }

@@ -8,6 +8,7 @@ import io.tailrace.client.bench.Suite;
 import io.tailrace.client.bench.Target;
 import io.tailrace.client.bench.local.CoreSplit;
 import io.tailrace.client.bench.local.OwnBrokers;
+import io.tailrace.client.bench.local.SlowDisk;
 import io.tailrace.client.cli.words.MisuseException;
 import io.tailrace.client.cli.words.Option;
 import io.tailrace.client.cli.words.TypedCommand;
@@ -33,7 +34,7 @@ public final class BenchCommand {
 
     /** The options that apply only to brokers that the bench starts. */
     private static final List<String> OWN_OPTIONS =
-            List.of("--peer", "--nodes", "--delay", "--tls", "--option", "--logs");
+            List.of("--peer", "--nodes", "--delay", "--disk", "--tls", "--option", "--logs");
 
     private final TypedCommand call;
 
@@ -64,6 +65,11 @@ public final class BenchCommand {
                         "--delay",
                         "MS",
                         "add this round-trip time between nodes; with a list such as 20,0, each build runs with each"),
+                Option.of(
+                        "--disk",
+                        "LIMITS",
+                        "give each started node a slow disk in memory: 'cloud', or what differs from its"
+                                + " mb=125,iops=3000,ms=1,gb=4; may be repeated for each node. Needs Linux and root"),
                 Option.flag("--tls", "clients connect to the started brokers with TLS"),
                 Option.of("-o --option", "KEY=VALUE", "a setting for every started Tailrace node; may be repeated"),
                 Option.of("--logs", "FOLDER", "copy the logs of the started nodes to this folder at the end"),
@@ -178,6 +184,7 @@ public final class BenchCommand {
                 peers(),
                 call.number("--nodes").orElse(1),
                 numbers(call, "--delay"),
+                call.all("--disk").stream().map(SlowDisk::parse).toList(),
                 call.has("--tls"),
                 call.pairs("--option"),
                 CoreSplit.of(cores()),

@@ -58,13 +58,15 @@ class BenchIT {
                 "--scale",
                 "0.001",
                 "--only",
-                "stock.1k,memory");
+                "stock.1k,quiet,flood,memory");
 
         assertThat(told).startsWith("0: ").contains("Tailrace runs as process", "peer runs as process");
         assertThat(Files.readString(page))
                 .contains("# Tailrace beside peer", "fdatasync of 4 KiB takes", "bin/tailrace bench --peer")
                 .containsPattern(
                         "produce 1 KB, 12 partitions: records a second \\| [0-9,.]+ \\| [0-9,.]+ \\| [0-9.]+ \\|")
+                .contains("## quiet\n\n    bin/tailrace bench --peer", "| fewest in-sync replicas | 1 | 1 | 1.00 |")
+                .containsPattern("CPU for a record, without JIT, µs \\| [0-9,.]+ \\| [0-9,.]+ \\| [0-9.]+ \\|")
                 .containsPattern("resident memory after all this, MiB \\| [0-9]+ \\| [0-9]+ \\|");
         try (Stream<Path> left = Files.list(data)) {
             assertThat(left).isEmpty();

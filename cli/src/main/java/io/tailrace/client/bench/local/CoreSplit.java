@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.bench.local;
 
+import io.tailrace.client.bench.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +32,7 @@ public record CoreSplit(String brokers, String load, String description) {
         if (wanted.equals("all")) {
             return none("brokers and load share all cores");
         }
-        if (!Files.isReadable(STATUS) || !hasTaskset()) {
+        if (!Files.isReadable(STATUS) || !Programs.exists("taskset")) {
             return none("no CPU pinning, as taskset is not available");
         }
         String allowed = Files.readAllLines(STATUS).stream()
@@ -65,11 +66,6 @@ public record CoreSplit(String brokers, String load, String description) {
         return new CoreSplit("", "", reason);
     }
 
-    private static boolean hasTaskset() {
-        return List.of(System.getenv().getOrDefault("PATH", "").split(":")).stream()
-                .anyMatch(folder -> Files.isExecutable(Path.of(folder, "taskset")));
-    }
-
     /** Parses a list such as {@code 0,2-3}. */
     private static Set<Integer> cores(String list) {
         Set<Integer> cores = new TreeSet<>();
@@ -100,13 +96,12 @@ public record CoreSplit(String brokers, String load, String description) {
         if (load.isEmpty()) {
             return;
         }
-        String pid = Long.toString(ProcessHandle.current().pid());
-        Process taskset = new ProcessBuilder("taskset", "-a", "-c", "-p", load, pid)
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                .start();
-        if (taskset.waitFor() != 0) {
-            throw new IOException("taskset could not pin the load to the cores " + load);
-        }
+        Programs.run(
+                "taskset",
+                "-a",
+                "-c",
+                "-p",
+                load,
+                Long.toString(ProcessHandle.current().pid()));
     }
 }

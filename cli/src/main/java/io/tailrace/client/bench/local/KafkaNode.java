@@ -86,6 +86,10 @@ record KafkaNode(Path jars, String version) implements Build {
         all.setProperty(
                 "controller.quorum.voters",
                 layout.join(peer -> peer + "@" + layout.peerHost() + ":" + (layout.peerPort(peer) + 1)));
+        if (settings.containsKey(OwnBrokers.RETENTION_INTERVAL)) {
+            // Otherwise Kafka deletes nothing in its first 30 s.
+            all.setProperty("log.initial.task.delay.ms", "0");
+        }
         settings.forEach(all::setProperty);
         try (OutputStream out = Files.newOutputStream(folder.resolve(SETTINGS_FILE))) {
             all.store(out, null);

@@ -31,11 +31,14 @@ final class MachineFacts {
                         + value("/proc/cpuinfo", "model name")
                                 .map(" of "::concat)
                                 .orElse(""),
-                value("/proc/meminfo", "MemTotal")
-                        .map(total -> Long.parseLong(total.replaceAll("[^0-9]", "")) / (1 << 20) + " GiB")
-                        .orElse("memory unknown"),
+                gibibytes("MemTotal").map(total -> total + " GiB").orElse("memory unknown"),
                 System.getProperty("os.name") + " " + System.getProperty("os.version"),
                 "Java " + System.getProperty("java.runtime.version"));
+    }
+
+    /** Returns an entry of {@code /proc/meminfo}. */
+    static Optional<Long> gibibytes(String key) throws IOException {
+        return value("/proc/meminfo", key).map(kib -> Long.parseLong(kib.replaceAll("[^0-9]", "")) >> 20);
     }
 
     private static Optional<String> value(String file, String key) throws IOException {

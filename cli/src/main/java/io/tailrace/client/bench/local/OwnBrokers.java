@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -36,6 +37,8 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
     /** The location of the Apache Kafka that the build fetches. */
     public static final String KAFKA = "kafka";
 
+    static final String RETENTION_INTERVAL = "log.retention.check.interval.ms";
+
     private static final String PASSWORD = "bench-only";
 
     /**
@@ -44,6 +47,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
      * @param peers the other builds, each as {@code LOCATION} or {@code NAME=LOCATION}; see {@link Build#find}
      * @param nodes the number of nodes of each side
      * @param delaysMs round-trip times between nodes. Each build is a side once for each of them
+     * @param disks the disks of each side's nodes, of which the last applies to all further nodes; empty for none
      * @param tls true if clients use TLS
      * @param options further settings for all builds of Tailrace
      * @param parent the folder for the data of all nodes
@@ -53,6 +57,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
             List<String> peers,
             int nodes,
             List<Long> delaysMs,
+            List<SlowDisk> disks,
             boolean tls,
             Map<String, String> options,
             CoreSplit cores,
@@ -69,6 +74,13 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
             if (delaysMs.stream().anyMatch(delay -> delay < 0 || delay > 1000)) {
                 throw new IllegalArgumentException("--delay must be between 0 and 1000 ms");
             }
+            if (disks.size() > nodes) {
+                throw new IllegalArgumentException("--disk is given more often than there are nodes");
+            }
+        }
+
+        private SlowDisk disk(int id) {
+            return disks.get(Math.min(id, disks.size()) - 1);
         }
     }
 
@@ -101,6 +113,13 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
             throw new IllegalArgumentException("--tls is only for the paired workloads, such as --only bulk,services");
         }
         Map<String, Build> builds = builds(choice.peers(), err);
+        if (!choice.disks().isEmpty()) {
+            long perSide = IntStream.rangeClosed(1, choice.nodes())
+                    .map(id -> choice.disk(id).gibibytes())
+                    .sum();
+            SlowDisk.check(
+                    perSide * builds.size() * Math.max(1, choice.delaysMs().size()));
+        }
         OwnBrokers brokers = new OwnBrokers(choice, err);
         Runtime.getRuntime().addShutdownHook(brokers.atExit);
         brokers.prepare(builds, plan);
@@ -130,23 +149,28 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
     private void prepare(Map<String, Build> builds, Bench.Plan plan) throws IOException, InterruptedException {
         cleanup.add(this::deleteFolder);
         if (plan.needsRetention()) {
-            nodeSettings.put("log.retention.check.interval.ms", "1000");
+            nodeSettings.put(RETENTION_INTERVAL, "1000");
         }
         if (choice.tls()) {
             createCertificate();
         }
         facts.put("machine", MachineFacts.machine());
-        facts.put("disk", MachineFacts.disk(folder));
         facts.put("cores", choice.cores().description());
         for (Map.Entry<String, Build> build : builds.entrySet()) {
             facts.put(build.getKey(), build.getValue().description());
             if (choice.delaysMs().isEmpty()) {
                 addSide(build.getKey(), build.getValue(), Layout.HOST);
             }
-            for (long delayMs : choice.delaysMs().stream().distinct().toList()) {
+            for (long delayMs : choice.delaysMs()) {
                 Layout layout = addSide(build.getKey() + ", " + delayMs + " ms", build.getValue(), Layout.RELAY_HOST);
                 startRelays(layout, Duration.ofMillis(delayMs));
             }
+        }
+        facts.put("disk", MachineFacts.disk(sides.getFirst().nodes().getFirst().folder()));
+        if (!choice.disks().isEmpty()) {
+            facts.put(
+                    "limits of the disks",
+                    choice.disks().stream().map(SlowDisk::description).collect(Collectors.joining("; ")));
         }
         cleanup.add(StartedBroker::killAll);
         choice.cores().pinLoad();
@@ -167,8 +191,9 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         clientSettings.put("security.protocol", "SSL");
     }
 
-    private Layout addSide(String name, Build build, String peerHost) throws IOException, InterruptedException {
+    private Layout addSide(String wantedName, Build build, String peerHost) throws IOException, InterruptedException {
         Layout layout = Layout.find(choice.nodes(), peerHost, choice.tls(), ports);
+        String name = unique(wantedName, sides.stream().map(Side::name).collect(Collectors.toSet()));
         Map<String, String> settings = new LinkedHashMap<>(nodeSettings);
         if (build instanceof TailraceNode) {
             settings.putAll(choice.options());
@@ -176,6 +201,9 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         List<Node> nodes = new ArrayList<>();
         for (int id : layout.ids()) {
             Path own = Files.createDirectory(folder.resolve("side-" + (sides.size() + 1) + "-node-" + id));
+            if (!choice.disks().isEmpty()) {
+                choice.disk(id).mount(own, cleanup);
+            }
             cleanup.add(() -> keepLog(own));
             String script = build.prepare(own, layout, id, settings, choice.cores());
             nodes.add(new Node(new Target(name, layout.plainAddress(id), List.of(), Optional.of(script)), own));
@@ -263,7 +291,11 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
     @Override
     public void close() {
         remove();
-        Runtime.getRuntime().removeShutdownHook(atExit);
+        try {
+            Runtime.getRuntime().removeShutdownHook(atExit);
+        } catch (IllegalStateException exiting) {
+            // The process was interrupted, and the hook has nothing left to do.
+        }
     }
 
     private void remove() {

@@ -65,7 +65,8 @@ record TailraceNode(String program, Path home) implements Build {
     public String description() throws IOException, InterruptedException {
         boolean isInHome = !program.contains(File.pathSeparator)
                 && Path.of(program).toAbsolutePath().startsWith(home);
-        return isInHome || equals(ours()) ? MachineFacts.commit(home) : program;
+        boolean isCheckout = isInHome && Files.exists(home.resolve(".git"));
+        return isCheckout || equals(ours()) ? MachineFacts.commit(home) : program;
     }
 
     @Override

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.bench.local;
+
+import io.tailrace.client.bench.Cleanup;
+import io.tailrace.client.bench.Programs;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * A disk with the limits of a cloud volume: ext4 on a loop device, on the file of a {@link SlowDevice}. Its blocks are in
+ * memory, so the machine's own disk does not disturb it.
+ *
+ * @param mbPerS the bandwidth for reads and writes together
+ * @param iops the reads and writes per second
+ * @param latencyMs the time of an operation while neither limit is reached
+ */
+public record SlowDisk(double mbPerS, double iops, double latencyMs, int gibibytes) {
+
+    /** The limits are the defaults of Amazon's gp3. The latency is an assumption. */
+    private static final Map<String, Double> CLOUD = Map.of("mb", 125.0, "iops", 3000.0, "ms", 1.0, "gb", 4.0);
+
+    /**
+     * Mounts the file {@code $0}, and runs the server with the FUSE connection as its standard input. The server ignores
+     * Ctrl-C, because the unmount of ext4 still needs it.
+     */
+    private static final String MOUNT_AND_SERVE = "trap '' INT HUP; exec 3<>/dev/fuse && mount -i -n -c -t fuse"
+            + " -o fd=3,rootmode=100000,user_id=0,group_id=0 tailrace-bench \"$0\" && exec \"$@\" <&3";
+
+    /** Parses {@code cloud}, or a list such as {@code mb=40,gb=2} of the values that differ from it. */
+    public static SlowDisk parse(String text) {
+        Map<String, Double> values = new HashMap<>(CLOUD);
+        for (String pair : text.equals("cloud") ? new String[0] : text.split(",", -1)) {
+            if (!pair.matches("(mb|iops|ms)=[0-9]+(\\.[0-9]+)?|gb=[0-9]{1,4}")) {
+                throw new IllegalArgumentException(
+                        "--disk needs 'cloud' or a list such as mb=125,iops=3000,ms=1,gb=4, not '" + text + "'");
+            }
+            int equals = pair.indexOf('=');
+            values.put(pair.substring(0, equals), Double.valueOf(pair.substring(equals + 1)));
+        }
+        Function<String, Double> value = key -> values.getOrDefault(key, 0.0);
+        return new SlowDisk(
+                value.apply("mb"),
+                value.apply("iops"),
+                value.apply("ms"),
+                value.apply("gb").intValue());
+    }
+
+    public SlowDisk {
+        if (mbPerS <= 0 || iops <= 0 || gibibytes <= 0) {
+            throw new IllegalArgumentException("mb, iops and gb of --disk must be above 0");
+        }
+    }
+
+    /** Returns what this machine lacks for such disks, if anything. */
+    static Optional<String> missing() throws IOException {
+        if (!System.getProperty("os.name").equals("Linux")) {
+            return Optional.of("Linux");
+        }
+        if (!Files.getAttribute(Path.of("/proc/self"), "unix:uid").equals(0)) {
+            return Optional.of("root");
+        }
+        return Stream.concat(
+                        Stream.of("/dev/fuse", "/dev/loop-control").filter(it -> !Files.exists(Path.of(it))),
+                        Stream.of("mount", "losetup", "mkfs.ext4").filter(it -> !Programs.exists(it)))
+                .findFirst();
+    }
+
+    /** Throws if the disks cannot be created, or would not fit into memory when they are full. */
+    static void check(long totalGibibytes) throws IOException {
+        Optional<String> missing = missing();
+        if (missing.isPresent()) {
+            throw new IOException("--disk needs " + missing.get() + "; without it, choose a real disk with --dir");
+        }
+        long available = MachineFacts.gibibytes("MemAvailable").orElse(Long.MAX_VALUE);
+        if (totalGibibytes > available) {
+            throw new IOException("the disks take up to " + totalGibibytes + " GiB of memory, and " + available
+                    + " are available; use fewer sides, or smaller disks such as --disk gb=2");
+        }
+    }
+
+    String description() {
+        return String.format(
+                Locale.ROOT, "%.1f MB/s, %,.0f operations a second, %.1f ms for each", mbPerS, iops, latencyMs);
+    }
+
+    /** Mounts a new disk on an empty folder, and adds the steps that remove it. */
+    void mount(Path folder, Cleanup cleanup) throws IOException, InterruptedException {
+        Path file = Files.createFile(folder.resolveSibling(folder.getFileName() + ".device"));
+        serve(file, cleanup);
+        String device =
+                Programs.run("losetup", "--find", "--show", "--direct-io=on", "--sector-size=4096", file.toString());
+        cleanup.add(() -> Programs.run("losetup", "--detach", device));
+        // A cloud volume has no volatile cache, so a sync sends it no flush. This setting outlives the loop device's
+        // file.
+        Path cache = Path.of("/sys/block", Path.of(device).getFileName().toString(), "queue/write_cache");
+        Files.writeString(cache, "write through");
+        cleanup.add(() -> Files.writeString(cache, "write back"));
+        Programs.run("mkfs.ext4", "-q", "-m", "0", "-E", "nodiscard,lazy_itable_init=1,lazy_journal_init=1", device);
+        Programs.run("mount", "-o", "noatime,noinit_itable", device, folder.toString());
+        cleanup.add(() -> Programs.run("umount", folder.toString()));
+    }
+
+    private void serve(Path file, Cleanup cleanup) throws IOException {
+        List<String> command = new ArrayList<>(List.of("sh", "-c", MOUNT_AND_SERVE, file.toString()));
+        // A real disk does not wait for a core.
+        command.addAll(
+                List.of("nice", "-n", "-10", TailraceNode.java(), "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
+        command.addAll(List.of("-Xmx32m", "-XX:MaxDirectMemorySize=" + (gibibytes + 1) + "g"));
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), SlowDevice.class.getName()));
+        Stream.of(mbPerS, iops, latencyMs, gibibytes).map(String::valueOf).forEach(command::add);
+        Process server = new ProcessBuilder(command).redirectErrorStream(true).start();
+        BufferedReader output = server.inputReader();
+        StringBuilder errors = new StringBuilder();
+        for (String line = output.readLine(); !SlowDevice.READY.equals(line); line = output.readLine()) {
+            if (line == null) {
+                throw new IOException("--disk could not mount a FUSE file system:" + errors);
+            }
+            errors.append(' ').append(line);
+        }
+        // Lazily, because the loop device releases the file a little later. Then the server ends by itself.
+        cleanup.add(() -> Programs.run("umount", "--lazy", file.toString()));
+    }
+}
