@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Starts two local brokers with empty storage for the bench, and removes them afterwards. Start reading at
+ * Starts local brokers with empty storage for the bench, and removes them afterwards. Start reading at
  * {@link io.tailrace.client.bench.local.OwnBrokers}.
  */
 @NullMarked
