@@ -3,6 +3,7 @@ package io.tailrace.log;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * The logs with preallocated space after their batches. Idle logs release that space, because other programs read these files
@@ -17,6 +18,14 @@ final class FileRooms {
 
     void made(PartitionLog log) {
         ends.putIfAbsent(log, NOT_CHECKED);
+    }
+
+    /** Returns the logs whose space the next {@link #sweep} releases, unless they are written before. */
+    Stream<PartitionLog> idle() {
+        return ends.entrySet().stream()
+                .filter(entry -> entry.getKey().isOnline() && entry.getKey().isInMemory())
+                .filter(entry -> entry.getValue() == entry.getKey().logEndOffset())
+                .map(Map.Entry::getKey);
     }
 
     /** Releases the preallocated space of logs that were not written since the last call. */

@@ -427,6 +427,11 @@ public final class ShardLog implements AutoCloseable {
         return state.inMemory().isCrowded(logs.size());
     }
 
+    /** Returns the logs whose preallocated space the next {@link #tick} cuts off. The kernel reads their last blocks for that. */
+    public List<PartitionLog> toBeTrimmed() {
+        return state.rooms().idle().toList();
+    }
+
     /** Runs periodic housekeeping, and requests a checkpoint when one is due. Call it about once a second. */
     public void tick(long nowMs) {
         state.updateTime(nowMs);

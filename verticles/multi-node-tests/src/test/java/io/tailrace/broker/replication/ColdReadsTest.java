@@ -4,6 +4,7 @@ package io.tailrace.broker.replication;
 import static io.tailrace.broker.replication.TestNode.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.Eventually;
 import io.tailrace.broker.controller.TestController;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
@@ -81,6 +82,25 @@ class ColdReadsTest {
             assertThat(node.search(key, timeMs).timestamp()).isGreaterThanOrEqualTo(timeMs);
             assertThat(misses).as("%d ms before the end", lastMs - timeMs).isEmpty();
         }
+    }
+
+    @Test
+    void theLoaderReadsTheEndOfAnIdleLogBeforeTheShardTrimsIt() {
+        PartitionKey key = PartitionKey.of(fillAndRestart(1), 2);
+        Map<Path, Long> loadedEnds = new ConcurrentHashMap<>();
+        CompletableFuture<Boolean> wasLoaded = new CompletableFuture<>();
+        node.disk().onRead(access -> {
+            long end = access.position() + access.bytes();
+            if (isLoader()) {
+                loadedEnds.put(access.file(), end);
+            } else if (access.bytes() == 1 && end > 100_000) {
+                wasLoaded.complete(loadedEnds.getOrDefault(access.file(), 0L) == end);
+            }
+        });
+
+        await(node.send(key, 100_000));
+
+        assertThat(wasLoaded).succeedsWithin(Eventually.TIMEOUT).isEqualTo(true);
     }
 
     /** Records each access of another thread to a page that the loader has not loaded. */

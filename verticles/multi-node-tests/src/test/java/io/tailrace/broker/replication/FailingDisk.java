@@ -111,6 +111,9 @@ final class FailingDisk implements Disk {
             @Override
             public void truncate(long size) {
                 check(file);
+                if (file.toString().endsWith(".log") && size > 0) {
+                    reads.accept(new Access(file, size - 1, 1)); // the kernel reads the block that it cuts
+                }
                 opened.truncate(size);
             }
 

@@ -180,6 +180,15 @@ final class ColdReads {
                 () -> load(call, pagesOf(request, Prefetches::ofSearch), search));
     }
 
+    /** Runs {@code trim} on the shard when the last batches of the logs are loaded. */
+    void beforeTrim(List<PartitionLog> logs, Runnable trim) {
+        List<Prefetch> pages = new ArrayList<>(0);
+        for (PartitionLog log : logs.subList(0, Math.min(logs.size(), MAX_COLD_PARTS))) {
+            add(pages, () -> Prefetches.ofRead(log, log.logEndOffset() - 1, Integer.MAX_VALUE, false));
+        }
+        load(null, pages, trim);
+    }
+
     private List<Prefetch> pagesOf(ListOffsets request, BiFunction<PartitionLog, Long, Optional<Prefetch>> find) {
         List<Prefetch> pages = new ArrayList<>(0);
         for (ListOffsets.Part part : request.parts()) {
@@ -202,7 +211,7 @@ final class ColdReads {
         }
     }
 
-    private void load(Call<?> call, List<Prefetch> pages, Runnable next) {
+    private void load(@Nullable Call<?> call, List<Prefetch> pages, Runnable next) {
         if (pages.isEmpty()) {
             next.run();
         } else {
@@ -210,14 +219,16 @@ final class ColdReads {
         }
     }
 
-    private void resumeAfter(Future<?> work, Call<?> call, Runnable next) {
+    private void resumeAfter(Future<?> work, @Nullable Call<?> call, Runnable next) {
         Promise<Void> resumed = Promise.promise();
         loading.add(resumed.future());
         work.onComplete(loaded -> context.runOnContext(ignored -> {
             try {
                 next.run();
             } catch (RuntimeException bug) {
-                replies.fail(call, bug);
+                if (call != null) {
+                    replies.fail(call, bug);
+                }
                 throw bug;
             } finally {
                 shard.endTurn();

@@ -29,6 +29,7 @@ final class Housekeeping {
     static final long CLEAN_UP_MS = 2_000;
 
     private final HostedPartitions partitions;
+    private final ColdReads coldReads;
     private final Runnable onLogLost;
     private final long retentionCheckMs;
 
@@ -42,10 +43,18 @@ final class Housekeeping {
     private long nextRoundMs;
     private boolean busy;
     private boolean removing;
+    private boolean loading;
     /** Read by the removal thread, too. */
     private volatile boolean stopping;
 
-    Housekeeping(Vertx vertx, HostedPartitions partitions, Runnable onLogLost, long retentionCheckMs, long nowMs) {
+    Housekeeping(
+            Vertx vertx,
+            HostedPartitions partitions,
+            ColdReads coldReads,
+            Runnable onLogLost,
+            long retentionCheckMs,
+            long nowMs) {
+        this.coldReads = coldReads;
         this.onLogLost = onLogLost;
         this.producerMemory = StateMemory.of(vertx, StateMemory.Kind.PRODUCERS);
         this.removalThread = vertx.createSharedWorkerExecutor("tailrace-removal", 1);
@@ -67,7 +76,13 @@ final class Housekeeping {
                     .filter(key -> partitions.remoteLog(key) != null)
                     .forEach(round::add);
         }
-        partitions.shardLog().tick(nowMs);
+        if (!loading) {
+            loading = true;
+            coldReads.beforeTrim(partitions.shardLog().toBeTrimmed(), () -> {
+                loading = false;
+                partitions.shardLog().tick(System.currentTimeMillis());
+            });
+        }
         reportProducers(nowMs);
         if (!busy) {
             step(shard);

@@ -176,7 +176,8 @@ public final class PartitionLogVerticle extends VerticleBase {
                 parked,
                 followers,
                 partitions);
-        housekeeping = new Housekeeping(vertx, partitions, ports.onLogLost(), rules.retentionCheckMs(), nowMs);
+        housekeeping =
+                new Housekeeping(vertx, partitions, coldReads, ports.onLogLost(), rules.retentionCheckMs(), nowMs);
         moves = new DirectoryMoves(vertx, partitions, ports, this::idleTurn);
         recent.tick(nowMs);
         tickId = Metronome.setPeriodic(vertx, Housekeeping.CLEAN_UP_MS, () -> {
