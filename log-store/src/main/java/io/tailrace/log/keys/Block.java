@@ -12,10 +12,13 @@ import java.util.zip.CRC32C;
  * An inner node has the first entry of each child, and its children are consecutive blocks.
  *
  * <pre>
- * block := crc i32, first child i32 (-1 in a leaf), end of the entries i16, entry*
- * entry := varlong (offset - previous offset) * 2                          for the term of the previous entry
- *        | varlong shared bytes * 2 + 1, length u8, bytes, varlong (offset - first offset of the run)
+ * block   := crc i32, first child i32 (-1 in a leaf), end of the entries i16, entry*, padding, restart{15}
+ * entry   := varlong (offset - previous offset) * 2                          for the term of the previous entry
+ *          | varlong shared bytes * 2 + 1, length u8, bytes, varlong (offset - first offset of the run)
+ * restart := position i16 (0 if unused), number of the entry i16
  * </pre>
+ *
+ * <p>The entry at a restart shares no bytes, so a search can begin there. Version 1 has no restarts.
  */
 final class Block {
 
@@ -26,13 +29,29 @@ final class Block {
     private static final int END = 8;
     private static final int ENTRIES = 10;
     private static final int MAX_ENTRY_BYTES = 2 + 1 + Term.MAX_BYTES + 10;
+    private static final int RESTART_INTERVAL_BYTES = 256;
+    private static final int MAX_RESTARTS = BYTES / RESTART_INTERVAL_BYTES - 1;
+    private static final int RESTART_BYTES = 4;
+    private static final int RESTARTS = BYTES - MAX_RESTARTS * RESTART_BYTES;
 
-    private final ByteBuffer bytes = ByteBuffer.allocate(BYTES).position(ENTRIES);
+    private final byte[] bytes = new byte[BYTES];
+    private final ByteBuffer fields = ByteBuffer.wrap(bytes);
     private final byte[] term = new byte[Term.MAX_BYTES];
-    private final long baseOffset;
+    private long baseOffset;
+    private int position = ENTRIES;
+    private int end;
+    private int restarts;
+
+    /** The number of entries before the cursor. */
+    private int passed;
+
     private int termLength;
     private long offset;
 
+    /** Creates a block to {@link #read} into. */
+    Block() {}
+
+    /** Creates a block to {@link #add} to, for a run that starts at this offset. */
     Block(long baseOffset) {
         this.baseOffset = baseOffset;
     }
@@ -50,10 +69,6 @@ final class Block {
         return offset;
     }
 
-    int firstChild() {
-        return bytes.getInt(FIRST_CHILD);
-    }
-
     /** Compares the current entry with another one. */
     int compareTo(byte[] otherTerm, int otherLength, long otherOffset) {
         int order = Arrays.compareUnsigned(term, 0, termLength, otherTerm, 0, otherLength);
@@ -61,20 +76,58 @@ final class Block {
     }
 
     /** Loads a block, and puts the cursor before its first entry. */
-    void read(DiskFile file, int number) {
-        if (file.read(bytes.clear(), (long) number * BYTES) != BYTES || bytes.getInt(0) != checksum(number)) {
+    void read(DiskFile file, Run run, int number) {
+        baseOffset = run.from();
+        if (file.read(fields.clear(), (long) number * BYTES) != BYTES || fields.getInt(0) != checksum(number)) {
             throw new StorageException(StorageException.Kind.CORRUPT, "block " + number + " of a key index is damaged");
         }
-        rewind();
+        end = fields.getShort(END);
+        restarts = run.hasRestarts() ? MAX_RESTARTS : 0;
+        while (restarts > 0 && fields.getShort(slot(restarts)) == 0) {
+            restarts--;
+        }
+        moveTo(0);
     }
 
-    void rewind() {
-        bytes.limit(bytes.getShort(END)).position(ENTRIES);
+    /** Puts the cursor before the last restart that is not greater than an entry, or before the first entry. */
+    void seek(byte[] wantedTerm, long wantedOffset) {
+        int low = 0;
+        for (int high = restarts; low < high; ) {
+            int middle = (low + high + 1) >>> 1;
+            moveTo(middle);
+            next();
+            if (compareTo(wantedTerm, wantedTerm.length, wantedOffset) <= 0) {
+                low = middle;
+            } else {
+                high = middle - 1;
+            }
+        }
+        moveTo(low);
+    }
+
+    /** Returns the last child of an inner node that starts at or before an entry, or its first child. */
+    int childFor(byte[] wantedTerm, long wantedOffset) {
+        seek(wantedTerm, wantedOffset);
+        int child = passed;
+        while (next() && compareTo(wantedTerm, wantedTerm.length, wantedOffset) <= 0) {
+            child = passed - 1;
+        }
+        return fields.getInt(FIRST_CHILD) + child;
+    }
+
+    /** @param restart counts from 1; 0 is the first entry */
+    private void moveTo(int restart) {
+        position = restart == 0 ? ENTRIES : fields.getShort(slot(restart));
+        passed = restart == 0 ? 0 : fields.getShort(slot(restart) + Short.BYTES);
+    }
+
+    private static int slot(int restart) {
+        return RESTARTS + (restart - 1) * RESTART_BYTES;
     }
 
     /** Moves to the next entry. Returns false after the last one. */
     boolean next() {
-        if (!bytes.hasRemaining()) {
+        if (position >= end) {
             return false;
         }
         long head = getVarlong();
@@ -82,64 +135,79 @@ final class Block {
             offset += head >>> 1;
         } else {
             int shared = (int) (head >>> 1);
-            int added = bytes.get();
-            bytes.get(term, shared, added);
+            int added = bytes[position++];
+            System.arraycopy(bytes, position, term, shared, added);
+            position += added;
             termLength = shared + added;
             offset = baseOffset + getVarlong();
         }
+        passed++;
         return true;
     }
 
     boolean isEmpty() {
-        return bytes.position() == ENTRIES;
+        return position == ENTRIES;
     }
 
     boolean isFull() {
-        return bytes.remaining() < MAX_ENTRY_BYTES;
+        return RESTARTS - position < MAX_ENTRY_BYTES;
     }
 
-    /** Appends an entry that is greater than all before it. */
-    void add(byte[] next, int length, long nextOffset) {
-        int shared = isEmpty() ? 0 : Arrays.mismatch(term, 0, termLength, next, 0, length);
+    /** Appends an entry that is greater than all before it. Its term is {@code length} bytes of {@code source}. */
+    void add(byte[] source, int start, int length, long nextOffset) {
+        int shared = 0;
+        if (position >= (restarts + 1) * RESTART_INTERVAL_BYTES) {
+            restarts++;
+            fields.putShort(slot(restarts), (short) position).putShort(slot(restarts) + Short.BYTES, (short) passed);
+        } else if (!isEmpty()) {
+            shared = Arrays.mismatch(term, 0, termLength, source, start, start + length);
+        }
         if (shared < 0) {
             putVarlong((nextOffset - offset) << 1);
         } else {
+            int added = length - shared;
             putVarlong((long) shared << 1 | 1);
-            bytes.put((byte) (length - shared)).put(next, shared, length - shared);
+            bytes[position++] = (byte) added;
+            System.arraycopy(source, start + shared, bytes, position, added);
+            position += added;
             putVarlong(nextOffset - baseOffset);
-            System.arraycopy(next, shared, term, shared, length - shared);
+            System.arraycopy(source, start + shared, term, shared, added);
             termLength = length;
         }
         offset = nextOffset;
+        passed++;
     }
 
     /** Writes the added entries, and empties this block. */
     void write(DiskFile file, int number, int firstChild) {
-        bytes.putInt(FIRST_CHILD, firstChild).putShort(END, (short) bytes.position());
-        bytes.putInt(0, checksum(number));
-        file.write(bytes.clear(), (long) number * BYTES);
-        bytes.clear().position(ENTRIES);
+        fields.clear().putInt(FIRST_CHILD, firstChild).putShort(END, (short) position);
+        fields.putInt(0, checksum(number));
+        file.write(fields, (long) number * BYTES);
+        fields.clear();
+        Arrays.fill(bytes, (byte) 0);
+        restarts = 0;
+        moveTo(0);
     }
 
     /** Includes the block's place, so that a block in the wrong place counts as damaged. */
     private int checksum(int number) {
         CRC32C crc = new CRC32C();
-        crc.update(bytes.array(), FIRST_CHILD, BYTES - FIRST_CHILD);
+        crc.update(bytes, FIRST_CHILD, BYTES - FIRST_CHILD);
         return (int) crc.getValue() ^ number ^ Long.hashCode(baseOffset * BYTES);
     }
 
     private void putVarlong(long value) {
         long rest = value;
         for (; rest >= 0x80; rest >>>= 7) {
-            bytes.put((byte) (rest | 0x80));
+            bytes[position++] = (byte) (rest | 0x80);
         }
-        bytes.put((byte) rest);
+        bytes[position++] = (byte) rest;
     }
 
     private long getVarlong() {
         long value = 0;
         for (int shift = 0; ; shift += 7) {
-            byte next = bytes.get();
+            byte next = bytes[position++];
             value |= (next & 0x7fL) << shift;
             if (next >= 0) {
                 return value;

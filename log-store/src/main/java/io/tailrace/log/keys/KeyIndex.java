@@ -5,6 +5,7 @@ import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.DiskFile;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.protocol.record.RecordBatchView;
+import io.tailrace.protocol.record.RecordView;
 import io.tailrace.protocol.record.SnappyBlocks;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -45,6 +46,7 @@ public final class KeyIndex {
     private final Disk disk;
     private final Path directory;
     private final Config config;
+    private final OpenRuns openRuns;
     private final List<Run> runs = new ArrayList<>();
     private RecentKeys recent = new RecentKeys();
     private long recentFrom;
@@ -61,10 +63,11 @@ public final class KeyIndex {
     public record Config(long bufferBytes, long runBytes, int recordBytes, long minFreeBytes) {}
 
     /** Opens the index in a directory, which is created with the first run. Files that do not continue the chain are deleted. */
-    public KeyIndex(Disk disk, Path directory, Config config) {
+    public KeyIndex(Disk disk, Path directory, Config config, OpenRuns openRuns) {
         this.disk = disk;
         this.directory = directory;
         this.config = config;
+        this.openRuns = openRuns;
         List<String> names = disk.list(directory);
         names.stream()
                 .flatMap(name -> Run.load(disk, directory, name).stream())
@@ -104,8 +107,14 @@ public final class KeyIndex {
         return recentLogBytes + runs.stream().mapToLong(Run::logBytes).sum();
     }
 
+    /** Closes the open files. A later look-up opens them again. */
+    public void closeFiles() {
+        runs.forEach(run -> openRuns.close(this, run));
+    }
+
     /** Drops all entries. The index continues at this offset. */
     public void reset(long offset) {
+        closeFiles();
         runs.clear();
         endOffset = offset;
         lastEpoch = NO_EPOCH;
@@ -128,6 +137,7 @@ public final class KeyIndex {
             return false;
         }
         while (!runs.isEmpty() && runs.getFirst().until() <= logStartOffset) {
+            openRuns.close(this, runs.getFirst());
             disk.delete(directory.resolve(runs.removeFirst().name()));
         }
         return true;
@@ -135,13 +145,11 @@ public final class KeyIndex {
 
     /** Indexes whole batches that a read at {@link #endOffset} returned. */
     public void add(ByteBuffer batches) {
-        RecordBatchView view = new RecordBatchView().over(batches);
+        RecordBatchView batch = new RecordBatchView().over(batches);
         try (BufferSupplier buffers = BufferSupplier.create()) {
-            for (RecordBatch batch : MemoryRecords.readableRecords(batches).batches()) {
-                view.next();
+            while (batch.next()) {
                 if (batch.nextOffset() > endOffset) {
-                    if (!batch.isControlBatch()) {
-                        SnappyBlocks.check(view);
+                    if (!batch.isControl()) {
                         add(batch, buffers);
                     }
                     endOffset = batch.nextOffset();
@@ -155,21 +163,50 @@ public final class KeyIndex {
         }
     }
 
-    private void add(RecordBatch batch, BufferSupplier buffers) {
+    private void add(RecordBatchView batch, BufferSupplier buffers) {
+        try {
+            if (batch.isCompressed()) {
+                addCompressed(batch, buffers);
+            } else {
+                addUncompressed(batch);
+            }
+        } catch (InvalidRecordException unreadable) {
+            // Readers with the same size limit cannot get past this record either, and they report it.
+        }
+    }
+
+    private void addUncompressed(RecordBatchView batch) {
+        int epoch = batch.partitionLeaderEpoch();
+        for (RecordView record = new RecordView(batch); record.next(); ) {
+            if (record.keyLength() >= 0) {
+                add(batch.buffer(), record.keyPosition(), record.keyLength(), record.offset(), epoch);
+            }
+        }
+    }
+
+    private void addCompressed(RecordBatchView view, BufferSupplier buffers) {
+        SnappyBlocks.check(view);
+        RecordBatch batch =
+                MemoryRecords.readableRecords(view.slice()).batchIterator().next();
         try (CloseableIterator<Record> records = batch.streamingIterator(buffers, config.recordBytes())) {
             while (records.hasNext()) {
                 Record record = records.next();
-                if (record.offset() >= endOffset && record.hasKey()) {
-                    if (recent.heapBytes() >= config.bufferBytes()) {
-                        flush();
-                    }
-                    recent.add(Term.ofKey(record.key()), record.offset());
-                    endOffset = record.offset() + 1;
-                    lastEpoch = batch.partitionLeaderEpoch();
+                if (record.hasKey()) {
+                    ByteBuffer key = record.key();
+                    add(key, key.position(), key.remaining(), record.offset(), batch.partitionLeaderEpoch());
                 }
             }
-        } catch (InvalidRecordException tooLarge) {
-            // Readers with the same limit cannot get past this record either, and they report it.
+        }
+    }
+
+    private void add(ByteBuffer buffer, int keyPosition, int keyLength, long offset, int epoch) {
+        if (offset >= endOffset) {
+            if (recent.heapBytes() >= config.bufferBytes()) {
+                flush();
+            }
+            recent.add(buffer, keyPosition, keyLength, offset);
+            endOffset = offset + 1;
+            lastEpoch = epoch;
         }
     }
 
@@ -212,6 +249,7 @@ public final class KeyIndex {
         } finally {
             files.forEach(DiskFile::close);
         }
+        sources.forEach(run -> openRuns.close(this, run));
         tail.clear();
         runs.add(merged);
         sources.forEach(run -> disk.delete(directory.resolve(run.name())));
@@ -268,8 +306,6 @@ public final class KeyIndex {
     }
 
     private boolean search(Lookup lookup, Run run) {
-        try (DiskFile file = open(run)) {
-            return lookup.search(run, file);
-        }
+        return lookup.search(openRuns.reader(this, run, this::open));
     }
 }

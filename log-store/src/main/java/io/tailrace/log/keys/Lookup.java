@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log.keys;
 
-import io.tailrace.log.disk.DiskFile;
-import java.util.HashMap;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableSet;
-import java.util.TreeSet;
 
 /** Collects the offsets for one {@link KeyQuery}, and keeps those nearest to the end at which it starts. */
 final class Lookup {
@@ -16,7 +13,11 @@ final class Lookup {
 
     private final KeyQuery query;
     private final List<Term> terms;
-    private final NavigableSet<Long> offsets = new TreeSet<>();
+
+    /** Sorted, distinct and within the query's limit only after {@link #trim}. */
+    private long[] offsets = new long[16];
+
+    private int size;
 
     Lookup(KeyQuery query) {
         this.query = query;
@@ -28,7 +29,8 @@ final class Lookup {
     }
 
     boolean isFull() {
-        return offsets.size() >= query.limit();
+        trim();
+        return size == query.limit();
     }
 
     /** Returns true if the offset is in the query's range. */
@@ -36,32 +38,55 @@ final class Lookup {
         if (offset < query.from() || offset >= query.until()) {
             return false;
         }
-        offsets.add(offset);
-        if (offsets.size() > query.limit()) {
-            offsets.remove(query.newestFirst() ? offsets.first() : offsets.last());
+        if (size == offsets.length) {
+            trim();
+            if (size > offsets.length / 2) {
+                offsets = Arrays.copyOf(offsets, 2 * offsets.length);
+            }
         }
+        offsets[size++] = offset;
         return true;
+    }
+
+    private void trim() {
+        if (size < 2) {
+            return;
+        }
+        Arrays.sort(offsets, 0, size);
+        int distinct = 1;
+        for (int i = 1; i < size; i++) {
+            if (offsets[i] != offsets[distinct - 1]) {
+                offsets[distinct++] = offsets[i];
+            }
+        }
+        size = Math.min(distinct, query.limit());
+        if (query.newestFirst()) {
+            System.arraycopy(offsets, distinct - size, offsets, 0, size);
+        }
     }
 
     /** Collects the offsets of a run. Returns false, and collects nothing, if a prefix matches too much of it. */
-    boolean search(Run run, DiskFile file) {
-        Tree tree = new Tree(run, file);
+    boolean search(RunReader run) {
         for (Term term : terms) {
-            if (term.isPrefix() && tree.lastLeaf(term) - tree.firstLeaf(term) > MAX_PREFIX_LEAVES) {
+            if (term.isPrefix() && lastLeaf(run, term) - firstLeaf(run, term) > MAX_PREFIX_LEAVES) {
                 return false;
             }
         }
-        terms.forEach(term -> search(tree, term));
+        for (Term term : terms) {
+            search(run, term);
+        }
         return true;
     }
 
-    private void search(Tree tree, Term term) {
-        int first = tree.firstLeaf(term);
-        int last = tree.lastLeaf(term);
+    private void search(RunReader run, Term term) {
+        int first = firstLeaf(run, term);
+        int last = lastLeaf(run, term);
+        byte[] lastTerm = term.last();
         int found = 0;
         for (int i = 0; i <= last - first && (term.isPrefix() || found < query.limit()); i++) {
-            Block leaf = tree.block(query.newestFirst() ? last - i : first + i);
-            while (leaf.next()) {
+            Block leaf = run.leaf(query.newestFirst() ? last - i : first + i);
+            leaf.seek(term.bytes(), query.from());
+            while (leaf.next() && leaf.compareTo(lastTerm, lastTerm.length, query.until()) < 0) {
                 if (term.matches(leaf.term(), leaf.termLength()) && offer(leaf.offset())) {
                     found++;
                 }
@@ -69,60 +94,23 @@ final class Lookup {
         }
     }
 
-    /** @param edge the offset up to which, or down to which, all entries were searched */
-    KeyHits hits(long edge) {
-        return query.newestFirst()
-                ? new KeyHits(isFull() ? offsets.first() : edge, query.until(), List.copyOf(offsets))
-                : new KeyHits(query.from(), isFull() ? offsets.last() + 1 : edge, List.copyOf(offsets));
+    private int firstLeaf(RunReader run, Term term) {
+        return run.leafFor(term.bytes(), query.from());
     }
 
-    /** The B-tree of one run. It keeps the blocks of the last few paths, as neighbouring terms share them. */
-    private final class Tree {
-        private static final int MAX_CACHED_BLOCKS = 16;
+    private int lastLeaf(RunReader run, Term term) {
+        return run.leafFor(term.last(), query.until() - 1);
+    }
 
-        private final Run run;
-        private final DiskFile file;
-        private final Map<Integer, Block> cache = new HashMap<>();
-
-        Tree(Run run, DiskFile file) {
-            this.run = run;
-            this.file = file;
+    /** @param edge the offset up to which, or down to which, all entries were searched */
+    KeyHits hits(long edge) {
+        boolean isFull = isFull();
+        List<Long> found = new ArrayList<>(size);
+        for (int i = 0; i < size; i++) {
+            found.add(offsets[i]);
         }
-
-        int firstLeaf(Term term) {
-            return leaf(term.bytes(), query.from());
-        }
-
-        int lastLeaf(Term term) {
-            return leaf(term.last(), query.until() - 1);
-        }
-
-        /** Returns the last leaf that starts at or before an entry, or the first leaf. */
-        private int leaf(byte[] term, long offset) {
-            int number = run.blocks() - 1;
-            while (number >= run.leaves()) {
-                Block node = block(number);
-                int before = 0;
-                while (node.next() && node.compareTo(term, term.length, offset) <= 0) {
-                    before++;
-                }
-                number = node.firstChild() + Math.max(0, before - 1);
-            }
-            return number;
-        }
-
-        Block block(int number) {
-            Block block = cache.get(number);
-            if (block == null) {
-                if (cache.size() == MAX_CACHED_BLOCKS) {
-                    cache.clear();
-                }
-                block = new Block(run.from());
-                block.read(file, number);
-                cache.put(number, block);
-            }
-            block.rewind();
-            return block;
-        }
+        return query.newestFirst()
+                ? new KeyHits(isFull ? found.getFirst() : edge, query.until(), found)
+                : new KeyHits(query.from(), isFull ? found.getLast() + 1 : edge, found);
     }
 }

@@ -1,63 +1,187 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log.keys;
 
+import java.nio.ByteBuffer;
 import java.util.Arrays;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 
-/** The entries that are not in a {@link Run} yet. */
+/**
+ * The entries that are not in a {@link Run} yet. They lie in flat arrays, in offset order, as an object for each key would dominate the
+ * cost of indexing. They are sorted by term only when a search or a write needs that.
+ */
 final class RecentKeys {
 
-    /** The heap of a tree node, a term's array header and an empty list of offsets. */
-    private static final int KEY_OVERHEAD_BYTES = 96;
+    /** An entry's share of {@link #starts}, {@link #offsets} and {@link #order}. */
+    private static final int ENTRY_BYTES = Integer.BYTES + Long.BYTES + Integer.BYTES;
 
-    private final NavigableMap<byte[], Offsets> byTerm = new TreeMap<>(Arrays::compareUnsigned);
-    private long heapBytes;
+    /** Fewer entries are sorted by insertion. */
+    private static final int MIN_RADIX_ENTRIES = 24;
 
-    private static final class Offsets {
-        private long[] values = new long[1];
-        private int size;
-    }
+    /** One for each value of a byte, after one for the terms that have ended. */
+    private static final int BUCKETS = 257;
 
+    /** The term of entry i is from {@code starts[i]} to before {@code starts[i + 1]}. */
+    private byte[] terms = new byte[0];
+
+    private int[] starts = new int[1];
+    private long[] offsets = new long[0];
+    private int size;
+
+    /** The numbers of the first {@link #sorted} entries, by term and offset. */
+    private int[] order = new int[0];
+
+    private int sorted;
+
+    /** Returns the most heap that arrays for these entries can take, as they grow by half. */
     long heapBytes() {
-        return heapBytes;
+        return (starts[size] + (long) size * ENTRY_BYTES) * 3 / 2;
     }
 
-    void add(byte[] term, long offset) {
-        Offsets offsets = byTerm.computeIfAbsent(term, absent -> new Offsets());
-        if (offsets.size == 0) {
-            heapBytes += KEY_OVERHEAD_BYTES + term.length;
-        } else if (offsets.size == offsets.values.length) {
-            heapBytes += (long) offsets.size * Long.BYTES;
-            offsets.values = Arrays.copyOf(offsets.values, offsets.size * 2);
+    /** Adds the key that has this position and length in a buffer. Offsets must ascend. */
+    void add(ByteBuffer buffer, int position, int length, long offset) {
+        if (size == offsets.length) {
+            offsets = Arrays.copyOf(offsets, size + size / 2 + 1);
+            starts = Arrays.copyOf(starts, offsets.length + 1);
         }
-        offsets.values[offsets.size++] = offset;
+        int start = starts[size];
+        if (start + Term.MAX_BYTES > terms.length) {
+            terms = Arrays.copyOf(terms, start + start / 2 + Term.MAX_BYTES);
+        }
+        offsets[size++] = offset;
+        starts[size] = start + Term.write(buffer, position, length, terms, start);
     }
 
     void search(Lookup lookup, KeyQuery query) {
+        sort();
         for (Term term : lookup.terms()) {
-            for (Offsets offsets :
-                    byTerm.subMap(term.bytes(), true, term.last(), true).values()) {
-                int start = indexOf(offsets, query.from());
-                int end = indexOf(offsets, query.until());
-                for (int i = 0; i < Math.min(end - start, query.limit()); i++) {
-                    lookup.offer(offsets.values[query.newestFirst() ? end - 1 - i : start + i]);
-                }
+            byte[] last = term.last();
+            int start = rank(term.bytes(), 0, term.bytes().length, query.from(), sorted);
+            int end = rank(last, 0, last.length, query.until(), sorted);
+            int count = term.isPrefix() ? end - start : Math.min(end - start, query.limit());
+            for (int i = 0; i < count; i++) {
+                lookup.offer(offsets[order[query.newestFirst() ? end - 1 - i : start + i]]);
             }
         }
     }
 
-    /** Returns the index of the first value that is not below the offset. */
-    private static int indexOf(Offsets offsets, long offset) {
-        int found = Arrays.binarySearch(offsets.values, 0, offsets.size, offset);
-        return found >= 0 ? found : -found - 1;
+    void writeTo(RunWriter writer) {
+        sort();
+        for (int i = 0; i < size; i++) {
+            int entry = order[i];
+            writer.add(terms, starts[entry], starts[entry + 1] - starts[entry], offsets[entry]);
+        }
     }
 
-    void writeTo(RunWriter writer) {
-        byTerm.forEach((term, offsets) -> {
-            for (int i = 0; i < offsets.size; i++) {
-                writer.add(term, term.length, offsets.values[i]);
+    /** Returns how many of the first {@code count} sorted entries are less than a term and offset. */
+    private int rank(byte[] term, int start, int end, long offset, int count) {
+        int low = 0;
+        for (int high = count; low < high; ) {
+            int middle = (low + high) >>> 1;
+            int entry = order[middle];
+            int comparison = Arrays.compareUnsigned(terms, starts[entry], starts[entry + 1], term, start, end);
+            if (comparison < 0 || (comparison == 0 && offsets[entry] < offset)) {
+                low = middle + 1;
+            } else {
+                high = middle;
             }
-        });
+        }
+        return low;
+    }
+
+    /** Sorts the new entries, and merges them into {@link #order} from the back. */
+    private void sort() {
+        if (sorted == size) {
+            return;
+        }
+        int[] added = new int[size - sorted];
+        for (int i = 0; i < added.length; i++) {
+            added[i] = sorted + i;
+        }
+        radixSort(added, new int[added.length], 0, added.length, 0);
+        if (order.length < size) {
+            order = Arrays.copyOf(order, offsets.length);
+        }
+        int left = sorted;
+        for (int i = added.length - 1; i >= 0; i--) {
+            int entry = added[i];
+            if (left > 0) {
+                int before = rank(terms, starts[entry], starts[entry + 1], offsets[entry], left);
+                System.arraycopy(order, before, order, before + i + 1, left - before);
+                left = before;
+            }
+            order[left + i] = entry;
+        }
+        sorted = size;
+    }
+
+    /** Sorts entries whose terms have {@code equalBytes} in common. It is stable, so equal terms stay in offset order. */
+    private void radixSort(int[] entries, int[] spare, int from, int to, int equalBytes) {
+        if (to - from < MIN_RADIX_ENTRIES) {
+            insertionSort(entries, from, to, equalBytes);
+            return;
+        }
+        int depth = commonBytes(entries, from, to, equalBytes);
+        int[] ends = distribute(entries, spare, from, to, depth);
+        for (int bucket = 1; bucket < BUCKETS; bucket++) {
+            if (ends[bucket] - ends[bucket - 1] > 1) {
+                radixSort(entries, spare, ends[bucket - 1], ends[bucket], depth + 1);
+            }
+        }
+    }
+
+    /** Returns the length of the common prefix of some entries. */
+    private int commonBytes(int[] entries, int from, int to, int equalBytes) {
+        int common = Term.MAX_BYTES;
+        for (int i = from + 1; i < to && common > equalBytes; i++) {
+            common = Math.min(common, mismatch(entries[from], entries[i], equalBytes));
+        }
+        return common;
+    }
+
+    /** Sorts entries by the byte at one depth, and returns the end of each bucket. */
+    private int[] distribute(int[] entries, int[] spare, int from, int to, int depth) {
+        int[] next = new int[BUCKETS + 1];
+        for (int i = from; i < to; i++) {
+            next[bucket(entries[i], depth) + 1]++;
+        }
+        next[0] = from;
+        for (int bucket = 1; bucket < BUCKETS; bucket++) {
+            next[bucket] += next[bucket - 1];
+        }
+        for (int i = from; i < to; i++) {
+            spare[next[bucket(entries[i], depth)]++] = entries[i];
+        }
+        System.arraycopy(spare, from, entries, from, to - from);
+        return next;
+    }
+
+    private void insertionSort(int[] entries, int from, int to, int equalBytes) {
+        for (int i = from + 1; i < to; i++) {
+            int entry = entries[i];
+            int place = i;
+            for (; place > from && isLess(entry, entries[place - 1], equalBytes); place--) {
+                entries[place] = entries[place - 1];
+            }
+            entries[place] = entry;
+        }
+    }
+
+    private boolean isLess(int entry, int other, int equalBytes) {
+        int depth = mismatch(entry, other, equalBytes);
+        return bucket(entry, depth) < bucket(other, depth);
+    }
+
+    /** Returns the first depth at which two terms differ, or at which one ends. */
+    private int mismatch(int entry, int other, int equalBytes) {
+        int length = Math.min(starts[entry + 1] - starts[entry], starts[other + 1] - starts[other]);
+        int depth = equalBytes;
+        while (depth < length && terms[starts[entry] + depth] == terms[starts[other] + depth]) {
+            depth++;
+        }
+        return depth;
+    }
+
+    private int bucket(int entry, int depth) {
+        int position = starts[entry] + depth;
+        return position < starts[entry + 1] ? Byte.toUnsignedInt(terms[position]) + 1 : 0;
     }
 }

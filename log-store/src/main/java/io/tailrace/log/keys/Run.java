@@ -24,9 +24,11 @@ import java.util.zip.CRC32C;
  * @param lastEpoch the leader epoch of the record before {@code until}
  * @param logBytes the size of the batches that were indexed
  */
-record Run(long from, long until, int lastEpoch, long logBytes, int leaves, int blocks) {
+record Run(int version, long from, long until, int lastEpoch, long logBytes, int leaves, int blocks) {
 
-    private static final int VERSION = 1;
+    static final int VERSION = 2;
+
+    private static final int VERSION_WITHOUT_RESTARTS = 1;
     private static final int TRAILER_BYTES = 24;
     private static final Pattern NAME = Pattern.compile("(\\d{1,18})-(\\d{1,18})\\.keys");
 
@@ -38,11 +40,15 @@ record Run(long from, long until, int lastEpoch, long logBytes, int leaves, int 
         return name(from, until);
     }
 
+    boolean hasRestarts() {
+        return version != VERSION_WITHOUT_RESTARTS;
+    }
+
     long sizeBytes() {
         return (long) blocks * Block.BYTES;
     }
 
-    /** Reads a file's trailer. Returns empty if the file is incomplete, or not a run of this version. */
+    /** Reads a file's trailer. Returns empty if the file is incomplete, or not a run of a known version. */
     static Optional<Run> load(Disk disk, Path directory, String name) {
         Matcher range = NAME.matcher(name);
         if (!range.matches()) {
@@ -53,6 +59,7 @@ record Run(long from, long until, int lastEpoch, long logBytes, int leaves, int 
             ByteBuffer trailer = ByteBuffer.allocate(TRAILER_BYTES);
             file.read(trailer, blocks * Block.BYTES);
             Run run = new Run(
+                    trailer.getInt(0) == VERSION_WITHOUT_RESTARTS ? VERSION_WITHOUT_RESTARTS : VERSION,
                     Long.parseLong(range.group(1)),
                     Long.parseLong(range.group(2)),
                     trailer.getInt(8),
@@ -67,7 +74,7 @@ record Run(long from, long until, int lastEpoch, long logBytes, int leaves, int 
         CRC32C crc = new CRC32C();
         crc.update(toString().getBytes(US_ASCII));
         return ByteBuffer.allocate(TRAILER_BYTES)
-                .putInt(VERSION)
+                .putInt(version)
                 .putInt(leaves)
                 .putInt(lastEpoch)
                 .putLong(logBytes)
@@ -78,6 +85,7 @@ record Run(long from, long until, int lastEpoch, long logBytes, int leaves, int 
     /** The trailer's checksum covers this text. */
     @Override
     public String toString() {
-        return from + " " + until + " " + lastEpoch + " " + logBytes + " " + leaves + " " + blocks;
+        String text = from + " " + until + " " + lastEpoch + " " + logBytes + " " + leaves + " " + blocks;
+        return hasRestarts() ? text + " " + version : text;
     }
 }

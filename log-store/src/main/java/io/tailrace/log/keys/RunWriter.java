@@ -31,15 +31,16 @@ final class RunWriter {
         this.block = new Block(from);
     }
 
-    void add(byte[] term, int length, long offset) {
+    /** Adds an entry whose term is {@code length} bytes of {@code source}. */
+    void add(byte[] source, int start, int length, long offset) {
         if (block.isFull()) {
             block.write(file, blocks++, firstChild);
         }
         if (block.isEmpty()) {
-            level.add(new First(Arrays.copyOf(term, length), offset));
+            level.add(new First(Arrays.copyOfRange(source, start, start + length), offset));
             firstChild = nextChild;
         }
-        block.add(term, length, offset);
+        block.add(source, start, length, offset);
     }
 
     /** Adds all entries of some runs. */
@@ -53,7 +54,7 @@ final class RunWriter {
             }
         }
         for (Source least = sources.poll(); least != null; least = sources.poll()) {
-            add(least.leaf.term(), least.leaf.termLength(), least.leaf.offset());
+            add(least.leaf.term(), 0, least.leaf.termLength(), least.leaf.offset());
             if (least.next()) {
                 sources.add(least);
             }
@@ -68,12 +69,12 @@ final class RunWriter {
             level = new ArrayList<>();
             nextChild = blocks - children.size();
             for (First child : children) {
-                add(child.term(), child.term().length, child.offset());
+                add(child.term(), 0, child.term().length, child.offset());
                 nextChild++;
             }
             block.write(file, blocks++, firstChild);
         }
-        Run run = new Run(from, until, lastEpoch, logBytes, leaves, blocks);
+        Run run = new Run(Run.VERSION, from, until, lastEpoch, logBytes, leaves, blocks);
         file.write(run.trailer(), run.sizeBytes());
         return run;
     }
@@ -82,14 +83,13 @@ final class RunWriter {
     private static final class Source {
         private final Run run;
         private final DiskFile file;
-        private final Block leaf;
+        private final Block leaf = new Block();
         private int number;
 
         Source(Run run, DiskFile file) {
             this.run = run;
             this.file = file;
-            this.leaf = new Block(run.from());
-            leaf.read(file, 0);
+            leaf.read(file, run, 0);
         }
 
         boolean next() {
@@ -97,7 +97,7 @@ final class RunWriter {
                 if (++number == run.leaves()) {
                     return false;
                 }
-                leaf.read(file, number);
+                leaf.read(file, run, number);
             }
             return true;
         }

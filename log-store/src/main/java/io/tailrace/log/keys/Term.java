@@ -2,10 +2,10 @@
 package io.tailrace.log.keys;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
@@ -20,25 +20,32 @@ record Term(byte[] bytes, boolean isPrefix) {
 
     static final int MAX_BYTES = MAX_PREFIX_BYTES + Integer.BYTES;
 
-    static byte[] ofKey(ByteBuffer key) {
-        if (key.remaining() <= MAX_PREFIX_BYTES) {
-            return head(key);
+    private static final Comparator<Term> ORDER = (a, b) -> Arrays.compareUnsigned(a.bytes, b.bytes);
+
+    /** Writes the term of the key that has this position and length in a buffer, and returns the term's length. */
+    static int write(ByteBuffer buffer, int position, int length, byte[] target, int start) {
+        buffer.get(position, target, start, Math.min(length, MAX_PREFIX_BYTES));
+        if (length <= MAX_PREFIX_BYTES) {
+            return length;
         }
         CRC32C hash = new CRC32C();
-        hash.update(key.duplicate());
-        return ByteBuffer.allocate(MAX_BYTES)
-                .put(head(key))
-                .putInt((int) hash.getValue())
-                .array();
+        hash.update(buffer.slice(position, length));
+        ByteBuffer.wrap(target).putInt(start + MAX_PREFIX_BYTES, (int) hash.getValue());
+        return MAX_BYTES;
     }
 
     /** Returns the terms of a query in ascending order, so that neighbours share block reads. */
     static List<Term> of(KeyQuery query) {
-        return Stream.concat(
-                        query.keys().stream().map(key -> new Term(ofKey(key), false)),
-                        query.prefixes().stream().map(prefix -> new Term(head(prefix), true)))
-                .sorted(Comparator.comparing(Term::bytes, Arrays::compareUnsigned))
-                .toList();
+        List<Term> terms = new ArrayList<>();
+        for (ByteBuffer key : query.keys()) {
+            byte[] term = new byte[MAX_BYTES];
+            terms.add(new Term(Arrays.copyOf(term, write(key, key.position(), key.remaining(), term, 0)), false));
+        }
+        for (ByteBuffer prefix : query.prefixes()) {
+            terms.add(new Term(head(prefix), true));
+        }
+        terms.sort(ORDER);
+        return terms;
     }
 
     private static byte[] head(ByteBuffer key) {

@@ -6,8 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.log.Batches;
+import io.tailrace.log.disk.Disk;
+import io.tailrace.log.disk.DiskFile;
 import io.tailrace.log.disk.SimDisk;
 import io.tailrace.log.disk.StorageException;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,6 +27,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import java.util.zip.GZIPInputStream;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -65,7 +70,7 @@ final class KeyIndexTest {
         private final Random random;
         private final NavigableMap<Long, String> log = new TreeMap<>();
         private SimDisk disk = new SimDisk();
-        private KeyIndex index = new KeyIndex(disk, DIRECTORY, TINY);
+        private KeyIndex index = new KeyIndex(disk, DIRECTORY, TINY, new OpenRuns(3));
         private long start;
         private long end;
         private int answered;
@@ -101,7 +106,7 @@ final class KeyIndexTest {
                 }
                 case 3, 4 -> {
                     disk = disk.afterCrash(random);
-                    index = new KeyIndex(disk, DIRECTORY, TINY);
+                    index = new KeyIndex(disk, DIRECTORY, TINY, new OpenRuns(3));
                 }
                 case 5 ->
                     disk.list(DIRECTORY).stream()
@@ -132,8 +137,11 @@ final class KeyIndexTest {
             while (log.ceilingKey(index.endOffset()) != null) {
                 // Reads return whole batches, so the first one can begin before the index's end.
                 long base = Math.max(start, index.endOffset() - random.nextInt(3));
-                MemoryRecordsBuilder batch =
-                        MemoryRecords.builder(buffer.clear(), Compression.NONE, TimestampType.CREATE_TIME, base);
+                MemoryRecordsBuilder batch = MemoryRecords.builder(
+                        buffer.clear(),
+                        random.nextInt(4) == 0 ? Compression.gzip().build() : Compression.NONE,
+                        TimestampType.CREATE_TIME,
+                        base);
                 log.tailMap(base).entrySet().stream()
                         .limit(100)
                         .forEach(it -> batch.appendWithOffset(it.getKey(), Batches.record(0, it.getValue(), null)));
@@ -180,7 +188,8 @@ final class KeyIndexTest {
     void aLookUpReadsOnePathOfEachRunAndNoEntriesOfOtherKeys() {
         int records = Integer.getInteger("tailrace.records", 400_000);
         SimDisk disk = new SimDisk();
-        KeyIndex index = new KeyIndex(disk, DIRECTORY, new KeyIndex.Config(2 << 20, 16 << 20, 1 << 20, 0));
+        KeyIndex index =
+                new KeyIndex(disk, DIRECTORY, new KeyIndex.Config(2 << 20, 16 << 20, 1 << 20, 0), new OpenRuns(64));
         Random random = new Random(1);
         index.add(Batches.at(
                 0,
@@ -205,15 +214,57 @@ final class KeyIndexTest {
                 assertThat(hits)
                         .isEqualTo(new KeyHits(
                                 0, index.endOffset(), key.endsWith("old") ? List.of(0L, 1L, 2L) : List.of()));
-                assertThat(reads).isLessThanOrEqualTo(3L * runs).isLessThanOrEqualTo(48);
+                // The first look-up has cached the inner nodes.
+                assertThat(reads)
+                        .isLessThanOrEqualTo(key.endsWith("old") ? 3L * runs : runs)
+                        .isLessThanOrEqualTo(48);
             }
         }
         assertThat(disk.usedBytes()).as("5 %% of records of 200 bytes").isLessThanOrEqualTo(records * 10L);
     }
 
+    /** The sample has 2,000 records, whose keys are user-0 to user-999, twice. */
+    @Test
+    void readsAndMergesAFileOfVersion1() throws IOException {
+        SimDisk disk = new SimDisk();
+        disk.createDirectories(DIRECTORY);
+        try (InputStream sample = new GZIPInputStream(KeyIndexTest.class.getResourceAsStream("/key-index-v1.keys.gz"));
+                DiskFile file = disk.open(DIRECTORY.resolve("0-2000.keys"), Disk.OpenMode.CREATE)) {
+            file.write(ByteBuffer.wrap(sample.readAllBytes()), 0);
+        }
+        KeyIndex index = new KeyIndex(disk, DIRECTORY, TINY, new OpenRuns(64));
+        for (int round = 0; round < 2; round++) {
+            for (long user = 0; user < 1000; user++) {
+                assertThat(index.find(newest("user-" + user, 2000, 5), 0))
+                        .contains(new KeyHits(0, 2000, List.of(user, user + 1000)));
+            }
+            SimpleRecord[] others = new SimpleRecord[5_000];
+            Arrays.setAll(others, i -> Batches.record(0, "other-" + i, ""));
+            index.add(Batches.at(index.endOffset(), 0, others));
+            assertThat(disk.list(DIRECTORY)).doesNotContain("0-2000.keys");
+        }
+    }
+
+    @Test
+    void keepsNoMoreFilesOpenThanAllowedAndNoneAtTheEnd() {
+        SimDisk disk = new SimDisk();
+        KeyIndex index = new KeyIndex(disk, DIRECTORY, TINY, new OpenRuns(2));
+        for (int offset = 0; offset < 3; offset++) {
+            index.add(Batches.at(offset, 0, Batches.record(0, "key", "")));
+            index.flush();
+        }
+        List<Path> files = disk.list(DIRECTORY).stream().map(DIRECTORY::resolve).toList();
+
+        assertThat(index.find(newest("key", 3, 5), 0)).contains(new KeyHits(0, 3, List.of(0L, 1L, 2L)));
+        assertThat(files).hasSize(3).filteredOn(disk::isShared).hasSize(2);
+        index.closeFiles();
+        assertThat(files).noneMatch(disk::isShared);
+    }
+
     @Test
     void aPrefixOfMostKeysIsLeftToAScan() {
-        KeyIndex index = new KeyIndex(new SimDisk(), DIRECTORY, new KeyIndex.Config(64 << 20, 16 << 20, 1 << 20, 0));
+        KeyIndex index = new KeyIndex(
+                new SimDisk(), DIRECTORY, new KeyIndex.Config(64 << 20, 16 << 20, 1 << 20, 0), new OpenRuns(64));
         SimpleRecord[] batch = new SimpleRecord[50_000];
         Arrays.setAll(batch, i -> Batches.record(0, "user-" + i, ""));
         index.add(Batches.at(0, 0, batch));
@@ -228,7 +279,8 @@ final class KeyIndexTest {
     @Test
     void aFullDiskStopsTheIndexAndKeepsItsMemoryBounded() {
         SimDisk disk = new SimDisk();
-        KeyIndex index = new KeyIndex(disk, DIRECTORY, new KeyIndex.Config(1000, 1 << 20, 1 << 20, Long.MAX_VALUE));
+        KeyIndex index = new KeyIndex(
+                disk, DIRECTORY, new KeyIndex.Config(1000, 1 << 20, 1 << 20, Long.MAX_VALUE), new OpenRuns(64));
         disk.capacityBytes(1 << 20);
         SimpleRecord[] batch = new SimpleRecord[100];
         Arrays.setAll(batch, i -> Batches.record(0, "user-" + i, ""));

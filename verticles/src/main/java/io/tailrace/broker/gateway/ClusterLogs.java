@@ -6,6 +6,7 @@ import io.tailrace.broker.nodes.NodeCall;
 import io.tailrace.broker.nodes.NodeCalls;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.DescribePartitions;
+import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.LeaderClaim;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.LogRequest;
@@ -28,6 +29,8 @@ import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,6 +51,8 @@ public final class ClusterLogs implements LogShards {
 
     /** Beyond what the other node may wait. */
     private static final long PATIENCE_MS = 10_000;
+
+    private static final int NOT_LOCAL = -1;
 
     private final VertxInternal vertx;
     private final int nodeId;
@@ -87,6 +92,35 @@ public final class ClusterLogs implements LogShards {
             // An abandoned read on another node ends by itself; there is nothing to release here.
             default -> bus.ask(bus.shardOf(partition), request);
         };
+    }
+
+    /** Sends one request to each local shard. Other nodes take one part at a time. */
+    @Override
+    public Future<List<ListOffsets.Result>> offsets(List<ListOffsets.Part> parts) {
+        ClusterImage image = metadata.image();
+        Map<Integer, List<Integer>> placesByShard = new HashMap<>();
+        for (int place = 0; place < parts.size(); place++) {
+            PartitionKey partition = parts.get(place).partition();
+            int shard = leader(image, partition) == nodeId ? bus.shardOf(partition) : NOT_LOCAL;
+            placesByShard.computeIfAbsent(shard, first -> new ArrayList<>()).add(place);
+        }
+        List<ListOffsets.Result> results = new ArrayList<>(
+                Collections.nCopies(parts.size(), ListOffsets.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER)));
+        List<Future<?>> replies = new ArrayList<>();
+        placesByShard.forEach((shard, places) -> {
+            List<ListOffsets.Part> some = new ArrayList<>();
+            places.forEach(place -> some.add(parts.get(place)));
+            Future<List<ListOffsets.Result>> reply = shard == NOT_LOCAL
+                    ? LogShards.super.offsets(some)
+                    : bus.ask(shard, new ListOffsets(Isolation.READ_COMMITTED, some))
+                            .map(ListOffsets.Reply::results);
+            replies.add(reply.onSuccess(found -> {
+                for (int i = 0; i < places.size(); i++) {
+                    results.set(places.get(i), found.get(i));
+                }
+            }));
+        });
+        return Future.join(replies).transform(any -> Future.succeededFuture(results));
     }
 
     @Override

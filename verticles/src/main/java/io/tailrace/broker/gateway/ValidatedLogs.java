@@ -4,6 +4,7 @@ package io.tailrace.broker.gateway;
 import io.tailrace.broker.api.produce.SchemaValidation;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.DescribePartitions;
+import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.ShareCall;
@@ -33,6 +34,11 @@ public record ValidatedLogs(LogShards logs, MetadataView metadata, SchemaValidat
                 .compose(rejection -> rejection.isEmpty()
                         ? logs.ask(partition, append)
                         : Future.succeededFuture(new Append.Reply(List.of(rejection.get()))));
+    }
+
+    @Override
+    public Future<List<ListOffsets.Result>> offsets(List<ListOffsets.Part> parts) {
+        return logs.offsets(parts);
     }
 
     @Override

@@ -7,13 +7,11 @@ import io.tailrace.gateway.log.LogSearch;
 import io.tailrace.gateway.search.Match;
 import io.tailrace.gateway.search.Range;
 import io.tailrace.gateway.search.SearchPlan;
-import io.tailrace.gateway.session.StartPoint;
-import io.tailrace.gateway.session.SubscriptionEvent;
 import io.tailrace.gateway.stream.EventLoopServices;
 import io.tailrace.gateway.wire.SearchScan;
+import io.tailrace.log.keys.KeyHits;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.internal.ContextInternal;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -32,7 +30,7 @@ import org.apache.kafka.common.Uuid;
 
 /**
  * Finds the newest matching records of a topic, for {@code last} and for the value of a key. Only a few searches of one topic run at a
- * time, so a mass reconnect does not delay other topics. Belongs to one event loop.
+ * time, so a mass reconnect does not delay other topics. Scans and look-ups by key wait in separate lines. Belongs to one event loop.
  */
 final class History {
 
@@ -50,12 +48,40 @@ final class History {
 
     private final ContextInternal context;
     private final EventLoopServices loop;
-    private final Map<Uuid, Line> lines = new HashMap<>();
+    private final Map<LineKey, Line> lines = new HashMap<>();
+
+    private record LineKey(Uuid topic, boolean isByKey) {}
 
     /** The searches of one topic. The limits on connections and subscriptions bound the queue. */
-    private static final class Line {
+    private final class Line {
         private final Queue<Promise<Void>> waiting = new ArrayDeque<>();
         private int running;
+
+        /** The number of queries for ranges that have begun. The other two fields belong to the last one. */
+        private long queries;
+
+        private List<Integer> partitions = List.of();
+        private Future<List<Range>> ranges = Future.succeededFuture(List.of());
+
+        /**
+         * Returns the ranges of a request's partitions. Any query that began after the request arrived covers all that its client has
+         * seen, so the waiting requests share one.
+         *
+         * @param queriesAtArrival the value of {@link #queries} when the request arrived
+         */
+        Future<List<Range>> ranges(Request request, long queriesAtArrival) {
+            if (!request.isWanted().getAsBoolean()) {
+                return Future.succeededFuture(List.of());
+            }
+            if (queries == queriesAtArrival
+                    || !partitions.equals(request.partitions())
+                    || (ranges.succeeded() && ranges.result().size() < partitions.size())) {
+                queries++;
+                partitions = request.partitions();
+                ranges = loop.reads().ranges(request.topic(), partitions);
+            }
+            return ranges;
+        }
     }
 
     /**
@@ -76,16 +102,11 @@ final class History {
 
     /** @param consumer uses the result while its memory is reserved */
     Future<Void> newest(Request request, Function<Result, Future<Void>> consumer) {
-        TopicImage topic = request.topic();
-        return inTurn(topic, () -> extent(request))
-                .compose(ranges -> (request.scan().filter().restrictsKey()
-                                ? loop.search().awaitIndexes(topic, ranges, INDEX_WAIT_MS)
-                                : Future.succeededFuture(false))
-                        .compose(isIndexed ->
-                                inTurn(topic, () -> reserve(request).compose(share -> context.succeededFuture()
-                                        .compose(now -> new Search(request, ranges, isIndexed).run(ranges))
-                                        .onFailure(failure -> share.close())
-                                        .map(result -> Map.entry(share, result))))))
+        LineKey key = new LineKey(request.topic().id(), request.scan().filter().restrictsKey());
+        Line line = lines.computeIfAbsent(key, first -> new Line());
+        long queriesAtArrival = line.queries;
+        return inTurn(key, line, () -> line.ranges(request, queriesAtArrival)
+                        .compose(ranges -> search(request, ranges)))
                 .compose(found -> {
                     found.getKey()
                             .shrink(found.getValue().matches().stream()
@@ -97,12 +118,20 @@ final class History {
                 });
     }
 
+    private Future<Map.Entry<HttpMemory.Share, Result>> search(Request request, List<Range> ranges) {
+        return loop.search()
+                .newestHits(request.topic(), ranges, request.scan().filter(), request.count(), INDEX_WAIT_MS)
+                .compose(hits -> reserve(request).compose(share -> context.succeededFuture()
+                        .compose(now -> new Search(request, ranges, hits).start())
+                        .onFailure(failure -> share.close())
+                        .map(result -> Map.entry(share, result))));
+    }
+
     private static long size(Match match) {
         return match.json() == null ? 0 : match.json().length();
     }
 
-    private <T> Future<T> inTurn(TopicImage topic, Supplier<Future<T>> work) {
-        Line line = lines.computeIfAbsent(topic.id(), id -> new Line());
+    private <T> Future<T> inTurn(LineKey key, Line line, Supplier<Future<T>> work) {
         Promise<Void> turn = context.promise();
         if (line.running < MAX_RUNNING_PER_TOPIC) {
             line.running++;
@@ -115,7 +144,7 @@ final class History {
             if (next != null) {
                 context.runOnContext(later -> next.complete());
             } else if (--line.running == 0) {
-                lines.remove(topic.id());
+                lines.remove(key);
             }
         });
     }
@@ -127,48 +156,37 @@ final class History {
                 .recover(noRoom -> reserve(request));
     }
 
-    /** Returns the ranges of committed records, without the partitions that are unavailable. */
-    private Future<List<Range>> extent(Request request) {
-        List<Range> ranges = new ArrayList<>();
-        if (!request.isWanted().getAsBoolean()) {
-            return Future.succeededFuture(ranges);
-        }
-        return Future.all(request.partitions().stream()
-                        .map(partition -> PartitionKey.of(request.topic(), partition))
-                        .map(partition -> offset(partition, new StartPoint.Earliest())
-                                .compose(first -> offset(partition, new StartPoint.Latest())
-                                        .onSuccess(end -> {
-                                            if (first >= 0 && end >= 0) {
-                                                ranges.add(new Range(partition.partition(), first, end, Range.UNKNOWN));
-                                            }
-                                        })))
-                        .toList())
-                .map(ranges);
-    }
-
-    private Future<Long> offset(PartitionKey partition, StartPoint start) {
-        return loop.reads()
-                .locate(partition, start)
-                .map(found -> found instanceof SubscriptionEvent.Located<Buffer> it
-                        ? it.position().offset()
-                        : -1L);
-    }
-
     /** Repeats a search where it ended for lack of memory. */
     private final class Search {
         private final Request request;
         private final List<Range> ranges;
         private final List<Match> matches = new ArrayList<>();
         private final Set<Integer> unread = new TreeSet<>();
-        private final long deadlineNs;
+        private final Map<PartitionKey, KeyHits> hits;
+        private long deadlineNs;
 
-        Search(Request request, List<Range> ranges, boolean isIndexed) {
+        Search(Request request, List<Range> ranges, Map<PartitionKey, KeyHits> hits) {
             this.request = request;
             this.ranges = ranges;
-            this.deadlineNs = System.nanoTime() + (isIndexed ? LOOKUP_NS : SCAN_NS);
+            this.hits = hits;
         }
 
-        Future<Result> run(List<Range> open) {
+        /** Searches the ranges that the index has not ruled out. Usually that is one. */
+        Future<Result> start() {
+            List<Range> open = new ArrayList<>();
+            boolean isIndexed = true;
+            for (Range range : ranges) {
+                KeyHits found = hits.get(PartitionKey.of(request.topic(), range.partition()));
+                isIndexed &= found != null || range.length() == 0;
+                if (found == null || !found.offsets().isEmpty() || found.from() > range.from()) {
+                    open.add(range);
+                }
+            }
+            deadlineNs = System.nanoTime() + (isIndexed ? LOOKUP_NS : SCAN_NS);
+            return run(open);
+        }
+
+        private Future<Result> run(List<Range> open) {
             if (!request.isWanted().getAsBoolean()) {
                 return Future.succeededFuture(result(open));
             }
@@ -176,7 +194,7 @@ final class History {
             SearchPlan plan = new SearchPlan(true, open, wanted);
             LogSearch.Bounds bounds = new LogSearch.Bounds(deadlineNs - System.nanoTime(), MEMORY.answerBytes());
             return loop.search()
-                    .run(request.topic(), plan, request.scan(), wanted, bounds)
+                    .run(request.topic(), plan, request.scan(), wanted, bounds, hits)
                     .compose(answer -> {
                         boolean isRepeated = !matches.isEmpty();
                         matches.addAll(answer.matches());

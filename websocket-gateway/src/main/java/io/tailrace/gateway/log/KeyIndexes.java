@@ -9,11 +9,13 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.wire.SearchScan;
+import io.tailrace.log.LogRead;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.keys.KeyHits;
 import io.tailrace.log.keys.KeyIndex;
 import io.tailrace.log.keys.KeyQuery;
+import io.tailrace.log.keys.OpenRuns;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.ThreadingModel;
@@ -61,6 +63,8 @@ public final class KeyIndexes {
     private static final long MAX_HEAP_BYTES =
             Math.clamp(Runtime.getRuntime().maxMemory() / 32, BUFFER_BYTES, 64 << 20);
 
+    private static final int MAX_OPEN_FILES = Math.clamp(Runtime.getRuntime().maxMemory() >> 21, 16, 256);
+
     /** Open indexes catch up this often, so that a look-up has little left to read. */
     private static final long FOLLOW_MS = 10_000;
 
@@ -78,6 +82,7 @@ public final class KeyIndexes {
     private final Disk disk;
     private final Path root;
     private final KeyIndex.Config config;
+    private final OpenRuns openRuns = new OpenRuns(MAX_OPEN_FILES);
     private final Map<PartitionKey, Follower> open = new HashMap<>();
 
     /** The indexes that wait for their turn to read. */
@@ -86,6 +91,10 @@ public final class KeyIndexes {
     private final Promise<Void> drained = Promise.promise();
     private final long cleanTimer;
     private long followTimer = NO_TIMER;
+
+    /** Takes the batches of each read in turn; null while no index reads. */
+    private @Nullable ByteBuffer readBuffer;
+
     private int readsInFlight;
     private long heapBytes;
     private boolean closed;
@@ -114,28 +123,31 @@ public final class KeyIndexes {
     }
 
     /**
-     * Looks up keys, after the index has caught up with the query's range. Completes on the caller's context, and never fails.
+     * Looks up keys in some partitions, after each index has caught up with its query's range. Completes on the caller's context, and never
+     * fails.
      *
      * @param maxWaitMs counts from the start of the catch-up, so an index that takes hours to build delays only the first callers
-     * @return empty if the caller must scan the log
+     * @return without the partitions whose log the caller must scan
      */
-    public Future<Optional<KeyHits>> find(PartitionKey partition, KeyQuery query, long maxWaitMs) {
-        Promise<Optional<KeyHits>> result = vertx.getOrCreateContext().promise();
-        context.runOnContext(here -> {
+    public Future<Map<PartitionKey, KeyHits>> find(Map<PartitionKey, KeyQuery> queries, long maxWaitMs) {
+        if (queries.isEmpty()) {
+            return Future.succeededFuture(Map.of());
+        }
+        Results results = new Results(queries.size(), vertx.getOrCreateContext().promise());
+        context.runOnContext(here -> queries.forEach((partition, query) -> {
             Follower follower = closed ? null : follower(partition);
             if (follower == null) {
-                result.complete(Optional.empty());
+                results.add(partition, Optional.empty());
             } else {
-                follower.submit(new Request(query, result), maxWaitMs);
+                follower.submit(new Request(query, results), maxWaitMs);
             }
-        });
-        return result.future();
+        }));
+        return results.promise.future();
     }
 
-    /** Waits as {@link #find} does, and returns true if the index covers the offsets before {@code until}. */
-    public Future<Boolean> await(PartitionKey partition, long until, long maxWaitMs) {
-        return find(partition, new KeyQuery(Set.of(), Set.of(), until - 1, until, true, 1), maxWaitMs)
-                .map(Optional::isPresent);
+    /** Looks up keys in one partition. The result is empty if the caller must scan the log. */
+    public Future<Optional<KeyHits>> find(PartitionKey partition, KeyQuery query, long maxWaitMs) {
+        return find(Map.of(partition, query), maxWaitMs).map(found -> Optional.ofNullable(found.get(partition)));
     }
 
     /** Stops indexing, and completes when no read is in flight. */
@@ -175,6 +187,7 @@ public final class KeyIndexes {
             if (nowMs - follower.usedMs > CLOSE_IDLE_MS
                     || follower.partition.in(metadata.image()).isEmpty()) {
                 open.remove(follower.partition);
+                follower.index.closeFiles();
                 heapBytes -= follower.index.heapBytes();
                 if (follower.partition.in(metadata.image()).isEmpty()) {
                     delete(root.resolve(name(follower.partition)));
@@ -248,12 +261,47 @@ public final class KeyIndexes {
                 });
             }
         }
-        if (closed && readsInFlight == 0) {
-            drained.tryComplete();
+        if (readsInFlight == 0) {
+            readBuffer = null;
+            if (closed) {
+                open.values().forEach(follower -> follower.index.closeFiles());
+                drained.tryComplete();
+            }
         }
     }
 
-    private record Request(KeyQuery query, Promise<Optional<KeyHits>> result) {}
+    /** Copies and releases the records of a read. The bytes are valid until the next call. */
+    private ByteBuffer copy(LogRead.Records records) {
+        int bytes = records.sizeBytes();
+        if (bytes < READ_BYTES / 2 || bytes > READ_BYTES) {
+            return LogReads.copyAndRelease(records);
+        }
+        if (readBuffer == null) {
+            readBuffer = ByteBuffer.allocate(READ_BYTES);
+        }
+        return LogReads.copyAndRelease(records, readBuffer.clear());
+    }
+
+    /** Collects the hits of one call, so that its caller is woken once. */
+    private static final class Results {
+        private final Map<PartitionKey, KeyHits> found = new HashMap<>();
+        private final Promise<Map<PartitionKey, KeyHits>> promise;
+        private int missing;
+
+        Results(int partitions, Promise<Map<PartitionKey, KeyHits>> promise) {
+            this.missing = partitions;
+            this.promise = promise;
+        }
+
+        void add(PartitionKey partition, Optional<KeyHits> hits) {
+            hits.ifPresent(it -> found.put(partition, it));
+            if (--missing == 0) {
+                promise.complete(found);
+            }
+        }
+    }
+
+    private record Request(KeyQuery query, Results results) {}
 
     /** Keeps one index up to date, and holds the requests that wait for it. Each subscription or search has at most one for a partition. */
     private final class Follower {
@@ -276,7 +324,7 @@ public final class KeyIndexes {
 
         Follower(PartitionKey partition) {
             this.partition = partition;
-            this.index = new KeyIndex(disk, root.resolve(name(partition)), config);
+            this.index = new KeyIndex(disk, root.resolve(name(partition)), config, openRuns);
         }
 
         private int leaderEpoch() {
@@ -335,7 +383,7 @@ public final class KeyIndexes {
 
         /** Indexes the result of a read. Returns true if the log has more. */
         private boolean apply(Position at, int epoch, Read.Result result) {
-            ByteBuffer batches = LogReads.copyAndRelease(result.records());
+            ByteBuffer batches = copy(result.records());
             if (closed || at.offset() != index.endOffset()) {
                 return true; // the index was reset meanwhile
             }
@@ -402,7 +450,7 @@ public final class KeyIndexes {
             } catch (RuntimeException e) {
                 onFailure(e);
             }
-            request.result().complete(hits);
+            request.results().add(partition, hits);
         }
 
         private void flush() {

@@ -8,7 +8,9 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.decoding.RegistryLag;
+import io.tailrace.gateway.search.Range;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.Filter;
@@ -29,6 +31,7 @@ import io.vertx.core.Future;
 import io.vertx.core.WorkerExecutor;
 import io.vertx.core.buffer.Buffer;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -240,12 +243,17 @@ public final class LogReads {
     }
 
     static ByteBuffer copyAndRelease(LogRead.Records records) {
+        return copyAndRelease(records, null);
+    }
+
+    /** @param target has room for the records; null for a new buffer */
+    static ByteBuffer copyAndRelease(LogRead.Records records, @Nullable ByteBuffer target) {
         try {
             if (records.sizeBytes() > MOST_BATCH_BYTES) {
                 throw new IllegalStateException("a batch of " + (records.sizeBytes() >> 20)
                         + " MiB is too large for HTTP clients with this heap (TAILRACE_HEAP)");
             }
-            ByteBuffer copy = ByteBuffer.allocate(records.sizeBytes());
+            ByteBuffer copy = target != null ? target : ByteBuffer.allocate(records.sizeBytes());
             for (LogSlice slice : records.slices()) {
                 slice.copyTo(copy);
             }
@@ -281,6 +289,29 @@ public final class LogReads {
     static ReadOutcome<Buffer> unavailable(PartitionKey partition, Throwable failure) {
         LOG.warn("a read failed; topic={} partition={}", partition.topic(), partition.partition(), failure);
         return new ReadOutcome.Unavailable<>();
+    }
+
+    /** Returns the ranges of committed records, without the partitions that are unavailable. Never fails. */
+    public Future<List<Range>> ranges(TopicImage topic, List<Integer> partitions) {
+        List<ListOffsets.Part> parts = new ArrayList<>();
+        for (int partition : partitions) {
+            PartitionKey key = PartitionKey.of(topic, partition);
+            parts.add(new ListOffsets.Part(key, NO_LEADER_EPOCH, ListOffsetsRequest.EARLIEST_TIMESTAMP));
+            parts.add(new ListOffsets.Part(key, NO_LEADER_EPOCH, ListOffsetsRequest.LATEST_TIMESTAMP));
+        }
+        return logs.offsets(parts).map(results -> {
+            List<Range> ranges = new ArrayList<>();
+            for (int i = 0; i < partitions.size(); i++) {
+                ListOffsets.Result first = results.get(2 * i);
+                ListOffsets.Result last = results.get(2 * i + 1);
+                if (first.error() == Errors.NONE && last.error() == Errors.NONE) {
+                    long until = Math.max(0, last.offset());
+                    ranges.add(
+                            new Range(partitions.get(i), Math.clamp(first.offset(), 0, until), until, Range.UNKNOWN));
+                }
+            }
+            return ranges;
+        });
     }
 
     /** Resolves a start point to a position. Never fails. */

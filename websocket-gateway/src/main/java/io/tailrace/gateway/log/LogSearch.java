@@ -12,6 +12,7 @@ import io.tailrace.gateway.search.Match;
 import io.tailrace.gateway.search.Range;
 import io.tailrace.gateway.search.SearchPlan;
 import io.tailrace.gateway.search.SearchPlan.Piece;
+import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.wire.SearchScan;
 import io.tailrace.gateway.wire.SearchScan.Seen;
@@ -73,13 +74,21 @@ public final class LogSearch {
         this.workers = workers;
     }
 
-    /** Waits until the key indexes cover these ranges, and returns false if some do not; see {@link KeyIndexes#find}. Never fails. */
-    public Future<Boolean> awaitIndexes(TopicImage topic, List<Range> ranges, long maxWaitMs) {
-        List<Future<Boolean>> indexes = ranges.stream()
-                .filter(range -> range.from() < range.until())
-                .map(range -> keys.await(PartitionKey.of(topic, range.partition()), range.until(), maxWaitMs))
-                .toList();
-        return Future.all(indexes).map(all -> indexes.stream().allMatch(Future::result));
+    /**
+     * Looks up the newest hits of a filter in all ranges at once; see {@link KeyIndexes#find}. Never fails.
+     *
+     * @return without the partitions that are empty or must be scanned
+     */
+    public Future<Map<PartitionKey, KeyHits>> newestHits(
+            TopicImage topic, List<Range> ranges, Filter filter, int wanted, long maxWaitMs) {
+        Map<PartitionKey, KeyQuery> queries = new HashMap<>();
+        for (Range range : ranges) {
+            KeyQuery query = filter.keyQuery(range.from(), range.until(), true, Math.min(wanted, FIRST_HITS));
+            if (query != null && range.length() > 0) {
+                queries.put(PartitionKey.of(topic, range.partition()), query);
+            }
+        }
+        return keys.find(queries, maxWaitMs);
     }
 
     /**
@@ -135,7 +144,7 @@ public final class LogSearch {
      * @param momentNs how long it continues after its first piece
      */
     public Future<Answer> run(TopicImage topic, SearchPlan plan, SearchScan scan, int wanted, long momentNs) {
-        return run(topic, plan, scan, wanted, new Bounds(momentNs, MOST_ANSWER_BYTES));
+        return run(topic, plan, scan, wanted, new Bounds(momentNs, MOST_ANSWER_BYTES), Map.of());
     }
 
     /**
@@ -151,9 +160,19 @@ public final class LogSearch {
         }
     }
 
-    /** Never fails. */
-    public Future<Answer> run(TopicImage topic, SearchPlan plan, SearchScan scan, int wanted, Bounds bounds) {
-        return new Run(topic, plan, scan, wanted, bounds).on();
+    /**
+     * Runs a search. Never fails.
+     *
+     * @param newestHits the result of {@link #newestHits} for a plan that starts with the newest records; may be empty
+     */
+    public Future<Answer> run(
+            TopicImage topic,
+            SearchPlan plan,
+            SearchScan scan,
+            int wanted,
+            Bounds bounds,
+            Map<PartitionKey, KeyHits> newestHits) {
+        return new Run(topic, plan, scan, wanted, bounds, newestHits).on();
     }
 
     private final class Run {
@@ -162,6 +181,7 @@ public final class LogSearch {
         private final SearchScan scan;
         private final int wanted;
         private final Bounds bounds;
+        private final Map<PartitionKey, KeyHits> newestHits;
         private final long mostFoundBytes;
         private final Set<Integer> unread = new TreeSet<>();
         private long startedNs = System.nanoTime();
@@ -179,7 +199,14 @@ public final class LogSearch {
         /** The number of hits to request from the index for the next piece. */
         private int maxHits;
 
-        Run(TopicImage topic, SearchPlan plan, SearchScan scan, int wanted, Bounds bounds) {
+        Run(
+                TopicImage topic,
+                SearchPlan plan,
+                SearchScan scan,
+                int wanted,
+                Bounds bounds,
+                Map<PartitionKey, KeyHits> newestHits) {
+            this.newestHits = newestHits;
             this.topic = topic;
             this.plan = plan;
             this.scan = scan;
@@ -204,11 +231,16 @@ public final class LogSearch {
         /** Replaces the plan's piece by the index's hits, if the search is for keys and the index covers the piece. */
         private Future<Reading> reading(Piece piece) {
             Range range = plan.range(piece);
+            PartitionKey partition = PartitionKey.of(topic, piece.partition());
+            KeyHits known = newestHits.get(partition);
+            if (known != null && known.until() == range.until() && known.from() >= range.from()) {
+                return Future.succeededFuture(new Reading(piece.partition(), known));
+            }
             KeyQuery query = scan.filter().keyQuery(range.from(), range.until(), plan.isNewestFirst(), maxHits);
             if (query == null) {
                 return Future.succeededFuture(new Reading(piece));
             }
-            return keys.find(PartitionKey.of(topic, piece.partition()), query, INDEX_WAIT_MS)
+            return keys.find(partition, query, INDEX_WAIT_MS)
                     .map(found -> found.map(hits -> new Reading(piece.partition(), hits))
                             .orElseGet(() -> new Reading(piece)));
         }
@@ -381,7 +413,7 @@ public final class LogSearch {
                 bytes += result.records().sizeBytes();
                 List<Read.AbortedTransaction> aborted = result.aborted() == null ? List.of() : result.aborted();
                 long room = bounds.answerBytes() - held - sizeOf(matches);
-                SearchScan.Part part = new SearchScan.Part(partition, at, piece.until(), room);
+                SearchScan.Part part = new SearchScan.Part(partition, at, piece.until(), room, hits);
                 Supplier<ByteBuffer> copy = LogReads.copyOnce(result.records());
                 return RegistryLag.retrying(
                                 () -> workers.executeBlocking(() -> scan.run(part, aborted, copy.get()), false))

@@ -2,12 +2,16 @@
 package io.tailrace.gateway.log;
 
 import io.tailrace.cluster.bus.DescribePartitions;
+import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.ShareCall;
+import io.vertx.core.CompositeFuture;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.protocol.Errors;
 
 /** Gives the gateway access to all partitions of the cluster, on any leader. The broker implements it. */
 public interface LogShards {
@@ -17,6 +21,16 @@ public interface LogShards {
      * unreachable. An unreachable remote node gives a retriable error in the reply.
      */
     <R> Future<R> ask(PartitionKey partition, LogRequest<R> request);
+
+    /** Finds committed offsets in any partitions. Completes on the caller's context with one result for each part, and never fails. */
+    default Future<List<ListOffsets.Result>> offsets(List<ListOffsets.Part> parts) {
+        return Future.all(parts.stream()
+                        .map(part -> ask(part.partition(), new ListOffsets(Isolation.READ_COMMITTED, List.of(part)))
+                                .map(reply -> reply.results().getFirst())
+                                .otherwise(ListOffsets.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER)))
+                        .toList())
+                .map(CompositeFuture::list);
+    }
 
     /** Describes the partitions of every reachable node. Completes on the caller's context. */
     Future<Map<Integer, List<DescribePartitions.Reply>>> describe();

@@ -17,7 +17,7 @@ public record Range(int partition, long from, long until, long edgeMs) {
         return new Range(partition, Math.max(from, offset), until, edgeMs);
     }
 
-    long length() {
+    public long length() {
         return Math.max(0, until - from);
     }
 }

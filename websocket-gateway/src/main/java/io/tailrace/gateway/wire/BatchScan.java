@@ -4,6 +4,7 @@ package io.tailrace.gateway.wire;
 import io.tailrace.cluster.bus.Read.AbortedTransaction;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.protocol.record.RecordBatchView;
+import io.tailrace.protocol.record.RecordView;
 import io.tailrace.protocol.record.SnappyBlocks;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -34,6 +35,9 @@ final class BatchScan {
     private final Committed committed;
     private Position position;
 
+    /** The next offset that the visitor needs. */
+    private long wanted;
+
     /** @param aborted the aborted transactions that the read returned */
     BatchScan(Position from, List<AbortedTransaction> aborted) {
         this.position = from;
@@ -45,6 +49,11 @@ final class BatchScan {
 
         /** False to stop before this record. */
         boolean visit(Record record);
+
+        /** Returns the first offset from this one on whose record is needed. The scan skips those before it. */
+        default long firstWanted(long offset) {
+            return offset;
+        }
     }
 
     /** Returns the position after the last accepted record and the skipped offsets that follow it. */
@@ -60,36 +69,61 @@ final class BatchScan {
             if (batch.lastOffset() < position.offset()) {
                 continue;
             }
-            if (!committed.hides(batch)) {
-                SnappyBlocks.check(view);
-                if (!run(batch, visitor)) {
-                    return false;
-                }
+            if (!committed.hides(batch) && !run(batch, view, visitor)) {
+                return false;
             }
             position = new Position(batch.nextOffset(), batch.partitionLeaderEpoch());
         }
         return true;
     }
 
-    private boolean run(RecordBatch batch, Visitor visitor) {
-        int epoch = batch.partitionLeaderEpoch();
-        try (CloseableIterator<Record> records = batch.streamingIterator(buffers, MOST_RECORD_BYTES)) {
-            while (records.hasNext()) {
-                Record record = records.next();
-                if (record.offset() >= position.offset()) {
-                    if (!visitor.visit(frames.wrap(record))) {
-                        return false;
-                    }
-                    position = new Position(record.offset() + 1, epoch);
-                }
-            }
+    private boolean run(RecordBatch batch, RecordBatchView view, Visitor visitor) {
+        wanted = visitor.firstWanted(Math.max(position.offset(), batch.baseOffset()));
+        if (wanted > batch.lastOffset()) {
+            return true;
+        }
+        try {
+            return batch.isCompressed() ? runCompressed(batch, view, visitor) : runUncompressed(view, visitor);
         } catch (InvalidRecordException tooLarge) {
             LOG.warn(
                     "HTTP clients do not get the records from offset {} to {}: {}. A larger heap (TAILRACE_HEAP) unpacks larger records",
                     position.offset(),
                     batch.lastOffset(),
                     tooLarge.getMessage());
+            return true;
         }
+    }
+
+    private boolean runUncompressed(RecordBatchView batch, Visitor visitor) {
+        long last = batch.lastOffset();
+        for (RecordView record = new RecordView(batch); wanted <= last && record.next(); ) {
+            if (record.offset() >= wanted && !visit(record.toRecord(), batch.partitionLeaderEpoch(), visitor)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private boolean runCompressed(RecordBatch batch, RecordBatchView view, Visitor visitor) {
+        SnappyBlocks.check(view);
+        long last = batch.lastOffset();
+        try (CloseableIterator<Record> records = batch.streamingIterator(buffers, MOST_RECORD_BYTES)) {
+            while (wanted <= last && records.hasNext()) {
+                Record record = records.next();
+                if (record.offset() >= wanted && !visit(record, batch.partitionLeaderEpoch(), visitor)) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    private boolean visit(Record record, int epoch, Visitor visitor) {
+        if (!visitor.visit(frames.wrap(record))) {
+            return false;
+        }
+        position = new Position(record.offset() + 1, epoch);
+        wanted = visitor.firstWanted(position.offset());
         return true;
     }
 }

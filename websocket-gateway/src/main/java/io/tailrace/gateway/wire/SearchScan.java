@@ -13,6 +13,8 @@ import io.vertx.core.buffer.Buffer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.Objects;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
@@ -66,8 +68,10 @@ public final class SearchScan {
      *
      * @param until the first offset that is not searched
      * @param roomBytes matches include their JSON until it reaches this size
+     * @param hits the only offsets that can match; null if any can. The set must not change during the scan
      */
-    public record Part(PartitionKey partition, Position from, long until, long roomBytes) {}
+    public record Part(
+            PartitionKey partition, Position from, long until, long roomBytes, @Nullable NavigableSet<Long> hits) {}
 
     /**
      * The result of scanning some batches.
@@ -123,6 +127,13 @@ public final class SearchScan {
 
         Tally(Part part) {
             this.part = part;
+        }
+
+        @Override
+        public long firstWanted(long offset) {
+            return part.hits() == null
+                    ? offset
+                    : Objects.requireNonNullElse(part.hits().ceiling(offset), Long.MAX_VALUE);
         }
 
         @Override
