@@ -140,6 +140,15 @@ final class FrameSocket extends ChannelInboundHandlerAdapter {
         return new FrameSocket(context, socket, mostBytes, inflate);
     }
 
+    /** Lets the first bytes from the client wait for their turn in a queue. */
+    void readFirstIn(SetupQueue queue) {
+        ChannelPipeline pipeline = channel.pipeline();
+        ChannelHandlerContext decoder = pipeline.context(WebSocket13FrameDecoder.class);
+        if (decoder != null) { // drafts of the protocol have other decoders
+            pipeline.addBefore(decoder.name(), "firstRead", new FirstRead(queue));
+        }
+    }
+
     /** Whether the peer accepts compressed messages. */
     boolean takesPacked() {
         return inflate != null;

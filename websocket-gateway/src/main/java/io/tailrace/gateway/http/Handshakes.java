@@ -13,9 +13,11 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.ServerWebSocket;
+import io.vertx.core.internal.ContextInternal;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -23,7 +25,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Opens the WebSockets of one event loop at the rate that {@link Admission} allows. Excess clients wait briefly, or get 503 with {@code
- * Retry-After}.
+ * Retry-After}. Admitted clients take turns with the loop's other work, in a {@link SetupQueue}.
  */
 final class Handshakes {
 
@@ -40,6 +42,9 @@ final class Handshakes {
     /** {@code Retry-After} at the connection limit. It is fixed, as the time of the next disconnect is unknown. */
     private static final int FULL_RETRY_S = 30;
 
+    /** {@code Retry-After} when the queue of handshakes is full; working it off takes about this long. */
+    private static final int BUSY_RETRY_S = 5;
+
     /** The close code for a page of an origin that is not allowed. Clients do not reconnect after it. */
     private static final short STRANGER = 4403;
 
@@ -50,6 +55,7 @@ final class Handshakes {
     private final Reception reception;
     private final KafkaSockets.Loop kafka;
     private final OtherNodes nodes;
+    private final SetupQueue queue = new SetupQueue(this::afterPoll);
 
     Handshakes(Vertx vertx, Shared shared, Admission admission, HttpSite.Rules rules, KafkaSockets.Loop kafka) {
         this.vertx = vertx;
@@ -59,6 +65,13 @@ final class Handshakes {
         this.reception = shared.reception();
         this.kafka = kafka;
         this.nodes = new OtherNodes(shared.nodeId(), shared.topics().metadata());
+    }
+
+    /** Netty runs an ordinary task before it polls again, and a scheduled one afterwards. */
+    private void afterPoll(Runnable task) {
+        ContextInternal context = shared.context();
+        ScheduledFuture<?> unused =
+                context.nettyEventLoop().schedule(() -> context.dispatch(task), 0, TimeUnit.NANOSECONDS);
     }
 
     static boolean isOne(HttpServerRequest request) {
@@ -100,22 +113,35 @@ final class Handshakes {
     private void admit(HttpServerRequest request, SubProtocol spoken) {
         if (shared.pulse().isFull()) {
             later(request, FULL_RETRY_S);
+        } else if (queue.isFull()) {
+            later(request, BUSY_RETRY_S);
         } else {
             switch (admission.step(System.nanoTime())) {
                 case Admission.Verdict.Later it -> later(request, it.retryAfterS());
                 case Admission.Verdict.Enter it -> {
                     count(it.waitNs() == 0 ? Handshake.ADMITTED : Handshake.HELD);
                     if (it.waitNs() == 0) {
-                        open(request, spoken);
+                        enqueue(request, spoken);
                     } else {
                         request.pause();
                         vertx.setTimer(
                                 Math.ceilDiv(it.waitNs(), TimeUnit.MILLISECONDS.toNanos(1)),
-                                due -> open(request, spoken));
+                                due -> enqueue(request, spoken));
                     }
                 }
             }
         }
+    }
+
+    private void enqueue(HttpServerRequest request, SubProtocol spoken) {
+        if (queue.isBusy()) {
+            request.pause();
+        }
+        queue.handshake(() -> {
+            if (!request.response().closed()) {
+                open(request, spoken);
+            }
+        });
     }
 
     private void open(HttpServerRequest request, SubProtocol spoken) {
@@ -163,6 +189,7 @@ final class Handshakes {
         } else {
             FrameSocket frames = FrameSocket.takeOver(
                     socket, shared.context(), shared.limits().frameBytes(), inflate);
+            frames.readFirstIn(queue);
             List<String> others = nodes.seenFrom(socket.authority());
             new WebSocketSession(frames, spoken == SubProtocol.BINARY, visitor, unknown, others, shared).start();
         }
