@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // Measures reads by key on Linux, for docs/benchmarks.md. It starts each server on loopback in a temporary directory. After ../check:
 //
-//   node keys.js [costs] [growth] [reconnects] [nats] [centrifugo]
+//   node keys.js [costs] [growth] [reconnects] [revocation] [nats] [centrifugo]
 //
 // nats-server and centrifugo must be on the PATH. SCALE=0.1 makes all inputs a tenth as large, and KEYS sets the number of keys.
+// THREADS=1 prints the CPU seconds of each kind of thread before each result.
 
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, fork, spawn } from 'node:child_process';
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { Agent, request } from 'node:http';
 import { createConnection, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -23,8 +24,10 @@ const KEYS = Number(process.env.KEYS ?? 1_000_000 * SCALE);
 const PAGES = 10_000 * SCALE;
 const LOOKUPS = 10_000 * SCALE;
 const LOOKUP_PASS_MS = 8_000;
+const WARM_UP_LOOKUPS = 100_000 * SCALE;
 const LISTENERS = 1_000 * SCALE;
 const DELIVERIES = 100_000 * SCALE;
+const FIRST_CLUSTER_PORT = 19_470; // three nodes take nine in a row
 const VALUE = JSON.stringify({ text: 'x'.repeat(179) }); // with its key, about 200 bytes
 
 /** The lengths of the values of a page's key. */
@@ -66,9 +69,9 @@ process.on('SIGTERM', () => process.exit(1)).on('SIGINT', () => process.exit(1))
 
 const agent = new Agent({ keepAlive: true });
 
-function http(port, path, body, headers) {
+function http(port, path, body, headers, through = agent) {
   return new Promise((resolve, reject) => {
-    request({ host: '127.0.0.1', port, path, agent, method: body ? 'POST' : 'GET', headers: { 'content-type': 'application/json', ...headers } }, (response) => {
+    request({ host: '127.0.0.1', port, path, agent: through, method: body ? 'POST' : 'GET', headers: { 'content-type': 'application/json', ...headers } }, (response) => {
       let text = '';
       response.on('data', (piece) => (text += piece)).on('end', () => (response.statusCode < 300 ? resolve(text) : reject(new Error(`${path}: ${text}`))));
     }).on('error', reject).end(body && JSON.stringify(body));
@@ -89,13 +92,33 @@ class Server {
     return Number(pattern.exec(readFileSync(`/proc/${this.process.pid}/${file}`, 'utf8'))[1]);
   }
 
-  get cpuSeconds() {
-    const fields = readFileSync(`/proc/${this.process.pid}/stat`, 'utf8').split(') ')[1].split(' ');
-    return (Number(fields[11]) + Number(fields[12])) / 100;
+  /** Returns the name and the CPU seconds of the process, or of one of its threads. */
+  #stat(directory = '.') {
+    const [, name, rest] = /\((.*)\) (.*)/.exec(readFileSync(`/proc/${this.process.pid}/${directory}/stat`, 'utf8'));
+    const fields = rest.split(' ');
+    return [name, (Number(fields[11]) + Number(fields[12])) / 100];
+  }
+
+  #threadSeconds() {
+    const sums = {};
+    for (const id of process.env.THREADS ? readdirSync(`/proc/${this.process.pid}/task`) : []) {
+      try {
+        const [name, seconds] = this.#stat(`task/${id}`);
+        const kind = name.replace(/-\d*$/, '').replaceAll(' ', '');
+        sums[kind] = (sums[kind] ?? 0) + seconds;
+      } catch {
+        // The thread has ended.
+      }
+    }
+    return sums;
   }
 
   get residentMiB() {
     return this.#number('status', /VmRSS:\s+(\d+)/) / 1024;
+  }
+
+  get readCalls() {
+    return this.#number('io', /syscr: (\d+)/);
   }
 
   get readBytes() {
@@ -103,9 +126,12 @@ class Server {
   }
 
   async cpuOf(work) {
-    const before = this.cpuSeconds;
+    const [[, before], threadsBefore] = [this.#stat(), this.#threadSeconds()];
     await work();
-    return this.cpuSeconds - before;
+    const seconds = this.#stat()[1] - before;
+    const threads = Object.entries(this.#threadSeconds()).map(([kind, it]) => [kind, it - (threadsBefore[kind] ?? 0)]).filter(([, it]) => it > seconds / 100);
+    if (threads.length > 0) report('  threads', Object.fromEntries(threads));
+    return seconds;
   }
 
   async stop() {
@@ -114,18 +140,22 @@ class Server {
   }
 }
 
-/** Looks up random keys one at a time. The first pass warms caches and compilers. */
+/** Looks up random keys. The first pass warms the caches; a JIT compiler needs the later ones too. */
 async function lookUps(name, server, lookUp) {
-  let ms;
-  let cpu;
-  for (let pass = 0; pass < 2; pass++) {
-    ms = [];
-    cpu = await server.cpuOf(async () => {
-      const endMs = Date.now() + LOOKUP_PASS_MS;
-      for (let i = 0; i < LOOKUPS && Date.now() < endMs; i++) ms.push(await timed(() => lookUp(`user${scattered(pass * LOOKUPS + i, KEYS)}`)));
-    });
+  let next = 0;
+  async function pass(what, count, clients, maxMs) {
+    const ms = [];
+    const [end, endMs] = [next + count, Date.now() + maxMs];
+    const cpu = await server.cpuOf(() => Promise.all(times(clients, async () => {
+      while (next < end && Date.now() < endMs) ms.push(await timed(() => lookUp(`user${scattered(next++, KEYS)}`)));
+    })));
+    report(`${name} ${what}`, { count: ms.length, cpuMicros: (cpu / ms.length) * 1e6, ...percentiles(ms), residentMiB: server.residentMiB });
   }
-  report(`${name} look-up`, { count: ms.length, cpuMicros: (cpu / ms.length) * 1e6, ...percentiles(ms), residentMiB: server.residentMiB });
+  await pass('first look-ups', LOOKUPS, 1, LOOKUP_PASS_MS);
+  await pass('look-up', LOOKUPS, 1, LOOKUP_PASS_MS);
+  if (name !== 'tailrace') return;
+  await pass('look-ups of 16 clients', WARM_UP_LOOKUPS, 16, 3 * LOOKUP_PASS_MS);
+  await pass('look-up after these', LOOKUPS, 1, LOOKUP_PASS_MS);
 }
 
 /** Each WebSocket listens to its own key, and one publisher writes 100 records at a time. The first pass warms up. */
@@ -241,24 +271,35 @@ async function tailrace(dir, part) {
 
   /** Reports the node's CPU for some work, and how another topic responds meanwhile. The probe has its own process, as this one is busy. */
   async function storm(what, work) {
-    const probe = spawn('sh', ['-c', `while curl -sf -o /dev/null -w '%{time_total}\\n' 'http://127.0.0.1:${web}/v1/topics/tiny/records?last=5'; do sleep 0.1; done`]);
-    let probed = '';
-    probe.stdout.on('data', (piece) => (probed += piece));
+    const prober = fork(fileURLToPath(import.meta.url), ['probe', web]);
+    await once(prober, 'message');
     let figures;
     const cpuSeconds = await node.cpuOf(async () => (figures = await work()));
     report(`tailrace ${what}`, { cpuSeconds, ...figures, residentMiB: node.residentMiB });
-    await until(() => probed);
-    const probeMs = probed.trim().split('\n').map((it) => it * 1000);
-    report('tailrace another topic meanwhile', { requests: probeMs.length, failed: probe.exitCode === null ? 0 : 1, ...percentiles(probeMs) });
-    probe.kill();
+    prober.send('stop');
+    const [results] = await once(prober, 'message');
+    for (const [kind, result] of Object.entries(results)) report(`tailrace another topic meanwhile, ${kind}`, result);
   }
 
-  async function readsOfRareKeys(millions) {
-    for (const key of ['page7', 'user5-absent']) {
-      const before = node.readBytes;
-      for (let i = 0; i < 20; i++) await http(web, '/v1/topics/inbox/search', { filter: { key } });
-      report(`tailrace reads for ${key}, ${millions * KEYS} records`, { kiB: (node.readBytes - before) / 20 / 1024 });
+  /** Counts all reads of the process, also those of sockets. The kinds of keys take turns, so that no search finds the blocks of the last. */
+  async function readsOfKeys(millions) {
+    const kinds = {
+      'a key with three old records': { keyOf: (i) => `page${scattered(i, PAGES)}`, records: 3, samples: [] },
+      'an absent key': { keyOf: (i) => `user${scattered(i, KEYS)}-absent`, records: 0, samples: [] },
+      'the newest record of a key': { keyOf: (i) => `user${scattered(i + 500, KEYS)}`, records: 1, limit: 1, samples: [] },
+    };
+    for (let i = 0; i < 41; i++) {
+      for (const { keyOf, records, limit, samples } of Object.values(kinds)) {
+        const [calls, bytes] = [node.readCalls, node.readBytes];
+        const found = JSON.parse(await http(web, '/v1/topics/inbox/search', { filter: { key: keyOf(i) }, limit }));
+        samples.push({ calls: node.readCalls - calls, kiB: (node.readBytes - bytes) / 1024, batchKiB: found.bytes / 1024, wrong: found.records.length !== records || found.remaining > 0 && !limit });
+      }
     }
+    for (const [kind, { samples }] of Object.entries(kinds)) {
+      const median = (field) => samples.map((it) => it[field]).sort((a, b) => a - b)[samples.length >> 1];
+      report(`tailrace reads for ${kind}, ${millions * KEYS} records`, { calls: median('calls'), kiB: median('kiB'), batchKiB: median('batchKiB'), wrong: samples.filter((it) => it.wrong).length });
+    }
+    report('tailrace index', { files: Number(execFileSync('sh', ['-c', `ls ${dir}/key-indexes/*/*.keys | wc -l`])), indexMB: bytesOf('key-indexes') / 1e6, logMB: bytesOf('inbox-*') / 1e6, residentMiB: node.residentMiB });
   }
 
   async function costs() {
@@ -282,10 +323,9 @@ async function tailrace(dir, part) {
   }
 
   async function growth() {
-    await fill('inbox', 9);
-    await indexed('inbox');
-    report(`tailrace index of ${10 * KEYS} records`, { indexMB: bytesOf('key-indexes') / 1e6, logMB: bytesOf('inbox-*') / 1e6, residentMiB: node.residentMiB });
-    await readsOfRareKeys(10);
+    const cpuSeconds = await node.cpuOf(() => fill('inbox', 9).then(() => indexed('inbox')));
+    report(`tailrace produce of ${9 * KEYS} records with the index`, { cpuSeconds });
+    await readsOfKeys(10);
   }
 
   async function reconnects() {
@@ -304,9 +344,79 @@ async function tailrace(dir, part) {
   await fill('inbox', 1);
   await indexed('inbox');
   report(`tailrace with ${KEYS} keys`, { residentMiB: node.residentMiB });
-  await readsOfRareKeys(1);
+  await readsOfKeys(1);
   await { costs, growth, reconnects }[part]();
   await node.stop();
+}
+
+/** Reads the topic "tiny" in three ways until the parent process says stop, and sends it the times. */
+async function probe(port) {
+  const records = (through) => http(port, '/v1/topics/tiny/records?last=5', undefined, {}, through);
+  const kinds = {
+    'on an open connection': () => records(agent),
+    'on a new connection': () => records(false),
+    'by key': () => http(port, '/v1/topics/tiny/value?key=a'),
+  };
+  await Promise.all(Object.values(kinds).map((ask) => ask()));
+  let isStopped = false;
+  process.on('message', () => (isStopped = true)).on('disconnect', () => process.exit()).send('ready');
+  const results = await Promise.all(Object.entries(kinds).map(async ([kind, ask]) => {
+    const ms = [];
+    let failed = 0;
+    do {
+      ms.push(await timed(() => ask().catch(() => failed++)));
+      await sleep(100);
+    } while (!isStopped);
+    return [kind, { requests: ms.length, failed, ...percentiles(ms) }];
+  }));
+  process.send(Object.fromEntries(results), () => process.exit());
+}
+
+/** Each user has a page at each of three nodes, and gets a record every few milliseconds. The nodes take turns to revoke one user. */
+async function revocation(dir) {
+  const [users, now] = [times(12, (i) => `user${i}`), () => globalThis.performance.now()];
+  const webs = [await freePort(), await freePort(), await freePort()];
+  const peers = times(3, (i) => `127.0.0.1:${FIRST_CLUSTER_PORT + 3 * i}`);
+  const nodes = await Promise.all(webs.map(async (web, i) => Server.start(TAILRACE, ['start', ...[
+    `node.id=${i + 1}`, `log.dirs=${join(dir, String(i))}`, `listeners=PLAINTEXT://127.0.0.1:${await freePort()}`, `http.port=${web}`,
+    `cluster.listener=${peers[i]}`, `controller.quorum.bootstrap.servers=${peers}`, 'cluster.secret=the secret of a benchmark',
+  ].flatMap((it) => ['-o', it])], web, '/readyz')));
+  await http(webs[0], '/v1/admin/topics', { name: 'room', partitions: 1, replicationFactor: 3 });
+  for (const web of webs) await until(() => http(web, '/v1/topics/room/value?key=all').then(() => true, () => false));
+
+  const pages = [];
+  for (const name of [...users, 'stays']) {
+    const { token } = JSON.parse(await http(webs[0], '/v1/tokens', { name, grants: [{ topic: 'room', keys: ['all'] }] }));
+    const greeting = [{ type: 'hello', token }, { type: 'sub', id: 1, topic: 'room', credit: { records: 1e9, bytes: 1e12 } }].map((it) => JSON.stringify(it));
+    for (const web of webs) {
+      const page = { name };
+      const socket = await listener(`ws://127.0.0.1:${web}/v1/socket`, greeting, 'subbed', () => {}, (text) => text.includes('xxx') && (page.deliveredMs = now()));
+      socket.on('close', () => (page.closedMs = now()));
+      pages.push(page);
+    }
+  }
+  let isWriting = true;
+  const writer = (async () => {
+    while (isWriting) await http(webs[0], '/v1/topics/room/records', { key: 'all', value: VALUE }).then(() => sleep(5));
+  })();
+  await until(() => pages.every((it) => it.deliveredMs));
+  const revokedMs = {};
+  for (const [i, name] of users.entries()) {
+    await http(webs[i % 3], '/v1/tokens/revoke', { name });
+    revokedMs[name] = now();
+    await sleep(250);
+  }
+  await sleep(3000);
+  isWriting = false;
+  await writer;
+
+  const after = (some, field) => percentiles(some.map((it) => (it[field] ?? Infinity) - revokedMs[it.name]));
+  const [first, later] = [pages.slice(0, 3), pages.slice(3, -3)]; // the first revocation creates the topic of revocations
+  for (const [what, some] of Object.entries({ 'the first revocation': first, 'a later revocation': later })) {
+    report(`tailrace last delivery after ${what}`, { pages: some.length, ...after(some, 'deliveredMs'), closedAfterMaxMs: after(some, 'closedMs').maxMs });
+  }
+  report('tailrace pages of another user', { open: pages.slice(-3).filter((it) => !it.closedMs).length, silentMs: now() - Math.min(...pages.slice(-3).map((it) => it.deliveredMs)) });
+  await Promise.all(nodes.map((it) => it.stop()));
 }
 
 /** A stream on files with one subject for each key. Look-ups use direct get. */
@@ -364,11 +474,17 @@ async function centrifugo(dir) {
   await server.stop();
 }
 
-const PARTS = { costs: tailrace, growth: tailrace, reconnects: tailrace, nats, centrifugo };
-for (const part of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(PARTS)) {
-  if (!Object.hasOwn(PARTS, part)) throw new Error(`there is no part ${part}; there are ${Object.keys(PARTS).join(', ')}`);
-  const dir = mkdtempSync(join(tmpdir(), 'keys-'));
-  process.on('exit', () => rmSync(dir, { recursive: true, maxRetries: 5 }));
-  await PARTS[part](dir, part);
+const PARTS = { costs: tailrace, growth: tailrace, reconnects: tailrace, revocation, nats, centrifugo };
+
+async function run(parts) {
+  for (const part of parts) {
+    if (!Object.hasOwn(PARTS, part)) throw new Error(`there is no part ${part}; there are ${Object.keys(PARTS).join(', ')}`);
+    const dir = mkdtempSync(join(tmpdir(), 'keys-'));
+    process.on('exit', () => rmSync(dir, { recursive: true, maxRetries: 5 }));
+    await PARTS[part](dir, part);
+  }
+  process.exit();
 }
-process.exit();
+
+if (process.argv[2] === 'probe') await probe(Number(process.argv[3]));
+else await run(process.argv.length > 2 ? process.argv.slice(2) : Object.keys(PARTS));
