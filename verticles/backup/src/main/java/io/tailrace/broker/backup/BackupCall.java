@@ -13,19 +13,31 @@ import org.apache.kafka.common.protocol.Errors;
 /** The requests and responses between nodes for a backup. Only nodes with {@code backup.to} receive these. */
 sealed interface BackupCall {
 
-    /** Returns {@link Confirmed} once the node's transaction coordinators have loaded their state. */
+    /** Waits for a node's transaction coordinators to load their state. The response is {@link Confirmed}. */
     record AwaitCoordinators(long imageVersion) implements BackupCall {}
 
-    /** Returns {@link Confirmed} when no transaction of the node has only some of its markers. No more markers are written until the release. */
+    /**
+     * Makes a node hold back new transaction markers until {@link ReleaseMarkers}. The response is {@link Confirmed},
+     * once each of its transactions has either all of its markers or none.
+     */
     record HoldMarkers(long hold, boolean skipsStuck) implements BackupCall {}
 
-    /** Replaces {@link Confirmed} if the hold has skipped transactions that cannot write their markers to these partitions. */
+    /**
+     * The response to {@link HoldMarkers} if the node did not wait for stuck transactions. It lists the partitions that
+     * lack their markers.
+     */
     record StuckMarkers(List<TopicPartition> partitions) implements BackupCall {}
 
-    /** Returns {@link Confirmed} if the hold has lasted until now. */
+    /**
+     * Ends a {@link HoldMarkers}. The response is {@link Confirmed} if the markers were held back until now, and the
+     * hold did not time out.
+     */
     record ReleaseMarkers(long hold) implements BackupCall {}
 
-    /** Returns {@link FoundOffsets}: the high watermarks, or the log starts, of partitions that the node leads. */
+    /**
+     * Requests the high watermarks or the log start offsets of partitions that a node leads. The response is
+     * {@link FoundOffsets}.
+     */
     record FindOffsets(long imageVersion, List<ListOffsets.Part> parts, boolean skipsUnavailable)
             implements BackupCall {}
 
@@ -36,14 +48,16 @@ sealed interface BackupCall {
      * Uploads ranges of partitions that the node leads, in order, and returns {@link Uploaded}.
      *
      * @param timeMs the time that goes into the names of the objects
-     * @param budgetMs after this time the node begins no further read
+     * @param budgetMs the time limit; after it the node starts no further read
      */
     record UploadRanges(String folder, long timeMs, long budgetMs, List<Wanted> ranges) implements BackupCall {}
 
     /**
+     * An offset range of a partition to upload.
+     *
      * @param lastEpoch the leader epoch of the batch before {@code from}, which detects a truncation; or -1
-     * @param lifetime the topic's retention. Only ranges with the same one share an object, so that long-lived records do not keep expired
-     *     ones in the store
+     * @param lifetime the topic's retention. Only ranges with equal retention share an object, so that long-lived
+     *     records do not keep expired ones in the store
      * @param lastChecksum the checksum of the batch before {@code from}, if the leader must compare it; else 0
      */
     record Wanted(
@@ -56,16 +70,19 @@ sealed interface BackupCall {
             long lastChecksum) {}
 
     /**
-     * @param ranges results for the first ranges of the request
-     * @param failure why the node stopped early; empty if it did not, or if only the budget ended
+     * @param ranges the results for the ranges that the node has started, in request order
+     * @param failure the error that stopped the node early; empty if it finished or only ran out of time
      */
     record Uploaded(List<Reached> ranges, String failure) implements BackupCall {}
 
     /**
-     * @param error OFFSET_OUT_OF_RANGE if the log does not continue the copy; INVALID_RECORD if its batch before the range is another one
-     * @param extents cover the range from its start without gaps, and may end before it does
-     * @param compactedAt the highest high watermark at which batches with missing records were read; -1 if there were none
-     * @param lastChecksum the checksum of the last batch in the extents; 0 if unknown
+     * The result of uploading one range.
+     *
+     * @param error OFFSET_OUT_OF_RANGE if the log does not continue where its backup ends; INVALID_RECORD if the batch
+     *     before the range differs from the one in the backup
+     * @param extents the uploaded parts, which cover the range from its start without gaps, and may end before it does
+     * @param compactedAt the highest high watermark at which a read found records removed by compaction; -1 if none did
+     * @param lastChecksum the checksum of the last uploaded batch; 0 if unknown
      */
     record Reached(Errors error, List<Extent> extents, int lastEpoch, long compactedAt, long lastChecksum) {
 
@@ -74,7 +91,7 @@ sealed interface BackupCall {
         }
     }
 
-    /** The controller sends this to all nodes after each attempt. */
+    /** The state of the backup, which the controller sends to all nodes after each attempt to write a restore point. */
     record CurrentState(BackupState state) implements BackupCall {}
 
     /** Appends the records of a topic that is being restored to partitions that the node leads. Returns {@link Filled}. */

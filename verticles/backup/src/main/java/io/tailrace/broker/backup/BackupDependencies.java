@@ -46,7 +46,7 @@ public record BackupDependencies(
 
     private static final long IMAGE_POLL_MS = 5;
 
-    /** Returns the configuration of a topic that has these settings of its own. */
+    /** Returns the effective configuration of a topic with these overrides. */
     LogConfig logConfig(Map<String, String> own) {
         return TopicConfigs.logConfig(layers.apply(metadata.image()), MirrorState.ofUsers(own));
     }

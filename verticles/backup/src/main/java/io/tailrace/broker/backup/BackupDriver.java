@@ -27,38 +27,45 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides the controller's work on the backup: begins {@link BackupRun}s, has them make points, and schedules the checks of the store. It
- * owns no thread and no clock, so the simulation runs it unchanged. Methods block, and only one thread may call them.
+ * Schedules the controller's work on the backup: starts {@link BackupRun}s, has them write restore points, and starts
+ * the listing, verification and cleanup of the store. It owns no thread and no clock, so the simulation runs it
+ * unchanged. Methods block, and only one thread may call them.
  */
 final class BackupDriver {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupDriver.class);
 
-    /** The folder is listed every six intervals, and one interval later for each page of names. */
+    /**
+     * The number of backup intervals between two listings of the store. A large backup adds one interval for each page
+     * of object names.
+     */
     private static final int INTERVALS_PER_LISTING = 6;
 
     private static final int NAMES_PER_PAGE = 1_000;
 
-    /** The cluster and the threads around the driver. */
+    /** The driver's access to the cluster's metadata and to background threads. */
     interface Host {
 
         BackupSettings settings();
 
-        /** Returns when {@link #settings} shows the changes, and with them all earlier ones. */
+        /**
+         * Changes the backup's settings in the metadata. Blocks until {@link #settings} shows these and all earlier
+         * changes.
+         */
         void change(Map<String, String> changes) throws IOException;
 
         BackupFolder folder(String id) throws IOException;
 
         ClusterCut cut(boolean acceptsPartial) throws IOException;
 
-        /** Steps through the pass in the background, until it ends. */
+        /** Runs a verification pass in the background until it ends. */
         void start(VerifyPass pass);
 
-        /** May be called from any thread. The next sweep tries again. */
+        /** Reports that deleting expired objects has failed; it is retried later. May be called from any thread. */
         void onSweepFailed(String reason);
     }
 
-    /** @param missing needed objects that the listing lacks */
+    /** @param missing the objects that the backup needs, and that the store did not list */
     private record Listing(Set<ObjectId> missing, Set<Long> runs, int names) {}
 
     private final Host host;
@@ -93,7 +100,7 @@ final class BackupDriver {
         this.publish = publish;
     }
 
-    /** Ends the current run. The next attempt reads the store again. */
+    /** Ends the current {@link BackupRun}. The next attempt starts a new one from the newest catalog in the store. */
     void endRun() {
         run = null;
         listing = null;
@@ -112,9 +119,9 @@ final class BackupDriver {
     }
 
     /**
-     * Tries to make a point, and publishes the state.
+     * Tries to write a restore point, and publishes the backup's state.
      *
-     * @return why there is no new point; empty if there is one
+     * @return the reason why no restore point was written; empty if one was
      * @throws StoreLostException if the folder has disappeared
      */
     String attempt() throws IOException {
@@ -123,7 +130,8 @@ final class BackupDriver {
             BackupFolder folder = folder();
             if (current == null
                     || !folder.name().equals(folderName)
-                    || nowMs() - wroteMs > rules.retentionMs() / 2 // a successor's sweep may have deleted its objects
+                    // After a long pause, another controller may have deleted the objects of this run as expired.
+                    || nowMs() - wroteMs > rules.retentionMs() / 2
                     || !applyListing(current)) {
                 current = beginRun(folder);
                 if (current == null) {
@@ -160,7 +168,10 @@ final class BackupDriver {
         return obstacle;
     }
 
-    /** The id is in the metadata, so a cluster that begins on empty disks never writes to the folder of an earlier one. */
+    /**
+     * Returns this cluster's folder in the store, and generates its id on first use. The id is kept in the metadata, so
+     * a cluster that starts on empty disks never writes to the folder of an earlier one.
+     */
     private BackupFolder folder() throws IOException {
         if (host.settings().id().isEmpty()) {
             host.change(BackupSettings.newFolder(nowMs(), random));
@@ -172,13 +183,17 @@ final class BackupDriver {
         return folder;
     }
 
-    /** Returns null if the folder has a second writer. The cluster has then moved to a new one. */
+    /**
+     * Starts a new {@link BackupRun} in the folder. Returns null if another cluster writes there too; this cluster has
+     * then moved to a new folder.
+     */
     private @Nullable BackupRun beginRun(BackupFolder folder) throws IOException {
         endRun();
         List<PointName> points = folder.points();
         long id = random.nextLong();
         BackupRun next = new BackupRun(folder, points, dependencies, id);
-        // After this change, the settings have every run of this cluster that wrote one of these points.
+        // Register this run in the metadata. Waiting for that change also brings the list of earlier runs up to date,
+        // so any run that is not listed afterwards belongs to another cluster.
         host.change(host.settings().register(id, next.nextTimeMs(), points));
         Optional<PointName> foreign = firstForeign(folder, host.settings().unregistered(points));
         if (foreign.isPresent()) {
@@ -188,7 +203,7 @@ final class BackupDriver {
         if (host.settings().hasUsed(folder) && next.catalog().equals(Catalog.EMPTY)) {
             next.incidents().add(new Incident(Incident.Kind.POINTS_LOST, "", 0, nowMs(), nowMs()));
         }
-        // The new folder stores it too, so that restore --list can tell the two backups apart.
+        // Record the second writer in the new folder too, so that restore --list can tell the two backups apart.
         host.settings()
                 .secondWriter()
                 .filter(it -> points.isEmpty() && it.timeMs() > host.settings().time(BackupSettings.CLEARED))
@@ -207,7 +222,10 @@ final class BackupDriver {
         return next;
     }
 
-    /** Releases that write no {@link Catalog.Health} do not register their runs either, so their points count as this cluster's. */
+    /**
+     * Returns the first restore point that another cluster wrote, if any. Points without {@link Catalog.Health} count
+     * as this cluster's, because they come from earlier releases, which did not register their runs.
+     */
     private static Optional<PointName> firstForeign(BackupFolder folder, List<PointName> unregistered)
             throws IOException {
         for (List<PointName> ofRun : unregistered.stream()
@@ -233,7 +251,7 @@ final class BackupDriver {
         Verification state = current.verification();
         long lastBegunMs = Math.max(state.verifiedMs(), state.passBegunMs());
         long requestedMs = host.settings().time(BackupSettings.VERIFY_REQUESTED);
-        // A finished pass first gets the chance to count, with the next point.
+        // Do not start the next verification pass until a restore point has recorded the result of the finished one.
         boolean isIdle = state.passBegunMs() == 0 || (pass == null && !state.isPassRunning());
         if (!state.isPassRunning()) {
             pass = null;
@@ -267,13 +285,16 @@ final class BackupDriver {
             List<PointName> points = folder.points();
             return new Listing(missing, runsOf(points), names[0] + points.size());
         } catch (IOException failed) {
-            // A store that stays unreachable also fails the points and the verification, which report it.
+            // Only log the failure. If the store stays unreachable, writing and verification fail too, and report it.
             LOG.debug("could not list the backup", failed);
             return new Listing(Set.of(), Set.of(), 0);
         }
     }
 
-    /** Returns false if the folder has points of a new run, which may be a second writer. */
+    /**
+     * Reports the missing objects that a finished listing has found. Returns false if the folder has restore points of
+     * an unknown run, which may come from another cluster.
+     */
     private boolean applyListing(BackupRun current) {
         if (listing == null || !listing.isDone()) {
             return true;
@@ -294,7 +315,8 @@ final class BackupDriver {
             return;
         }
         nextSweepMs = nowMs + Math.min(PointRetention.HOUR_MS, rules.retentionMs() / 4);
-        // Partial points do not replace the last whole one.
+        // While restore points are partial, extend the retention so that the last point with all records is not
+        // deleted.
         long retentionMs = catalog.partialSinceMs() > Catalog.NEVER
                 ? Math.max(rules.retentionMs(), nowMs - catalog.partialSinceMs())
                 : rules.retentionMs();

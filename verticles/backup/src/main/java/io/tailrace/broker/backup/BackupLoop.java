@@ -17,7 +17,10 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Gives the {@link BackupDriver} its threads: calls it once in each interval while this node is the controller, and logs its failures. */
+/**
+ * Provides the threads for the {@link BackupDriver}: calls it once in each interval while this node is the controller,
+ * and logs its failures.
+ */
 final class BackupLoop implements BackupDriver.Host {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupLoop.class);
@@ -26,7 +29,10 @@ final class BackupLoop implements BackupDriver.Host {
     private static final long VERIFY_RETRY_MS = 1_000;
     private static final long COMPACTED_SLACK_BYTES = 16 << 20;
 
-    /** Elections and new topics fail a few attempts, so a warning needs this many failures in a row. */
+    /**
+     * The number of consecutive failures before a warning. A few failures are normal during elections and topic
+     * creation.
+     */
     private static final int FAILURES_BEFORE_REPORT = 7;
 
     private final BackupRules rules;
@@ -39,11 +45,14 @@ final class BackupLoop implements BackupDriver.Host {
     private final BackupDriver driver;
     private final SecureRandom random = new SecureRandom();
 
-    // Both executors discard tasks only after the stop.
+    // The DiscardPolicy of both executors takes effect only after stop(), because neither is bounded.
     private final ScheduledThreadPoolExecutor rounds = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().name("tailrace-backup").daemon().factory(), new ThreadPoolExecutor.DiscardPolicy());
 
-    /** Runs one listing, one sweep and one pass, and those of an ended run until their request returns. */
+    /**
+     * Runs the listing, cleanup and verification of the store. Each needs one thread, plus one while a task of an ended
+     * run still waits for the store.
+     */
     private final ExecutorService checks = new ThreadPoolExecutor(
             0,
             Integer.MAX_VALUE,
@@ -53,7 +62,10 @@ final class BackupLoop implements BackupDriver.Host {
             Thread.ofPlatform().name("tailrace-backup-check-", 0).daemon().factory(),
             new ThreadPoolExecutor.DiscardPolicy());
 
-    /** True if another node has been the controller since the run began, and may have written newer catalogs. */
+    /**
+     * True if another node has been the controller since this node's backup run began, and may have written newer
+     * catalogs.
+     */
     private volatile boolean isOutdated;
 
     private int failures;
@@ -114,7 +126,7 @@ final class BackupLoop implements BackupDriver.Host {
         rounds.schedule(this::tick, periodMs - tookMs, TimeUnit.MILLISECONDS);
     }
 
-    /** Returns why there is no new point; empty if there is one. */
+    /** Tries to write a restore point. Returns the reason for a failure, or an empty string. */
     private String attempt() {
         try {
             return driver.attempt();
@@ -195,7 +207,10 @@ final class BackupLoop implements BackupDriver.Host {
         });
     }
 
-    /** Returns true if the pass has more steps. Throws only if the node stops. */
+    /**
+     * Verifies the next object, and pauses after a failure. Returns true if the pass is not finished. Throws only if
+     * the node stops.
+     */
     private boolean step(VerifyPass pass) throws IOException {
         try {
             return pass.step(bytes -> deadlines.pause(bytes * 1_000 / rules.verifyBytesPerSecond()));

@@ -7,8 +7,8 @@ import io.tailrace.broker.backup.store.StoreAddress;
  * The operator's settings for a backup.
  *
  * @param timeoutMs the timeout of each request to the store
- * @param partitionWaitMs how long a partition that cannot be copied delays the points of the others
- * @param verifyIntervalMs the time between the starts of two passes that read the backup back
+ * @param partitionWaitMs how long a partition that cannot be copied may delay the next restore point
+ * @param verifyIntervalMs the time between the starts of two verifications, which read the whole backup
  */
 public record BackupRules(
         StoreAddress address,
@@ -20,7 +20,7 @@ public record BackupRules(
         long verifyIntervalMs,
         long verifyBytesPerSecond) {
 
-    /** Returns the maximum time between two points of a backup that keeps up. */
+    /** Returns the longest time between two restore points that still counts as on schedule. */
     long maxPointGapMs() {
         return 2 * intervalMs + 1_000;
     }

@@ -36,29 +36,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The backup while one node is the controller: continues the newest readable catalog of the store, and writes a point in each round.
+ * One run of the backup, which lasts while one node is the controller. It continues from the newest readable catalog in
+ * the store, and writes a restore point in each round.
  *
- * <p>Two runs may overlap. They write different names, and each catalog is complete by itself. Within a run, an object that has left the
- * catalog never returns to it; {@link FolderSweep} relies on that. Methods block, and only one thread may call them.
+ * <p>The runs of two controllers may overlap. That is safe, because they write different object names, and neither
+ * depends on the other's catalogs. Once a run has dropped an object from its catalog, it never lists it again;
+ * {@link FolderSweep} relies on that. Methods block, and only one thread may call them.
  */
 final class BackupRun {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupRun.class);
 
-    /** Each upload call ends after this time, so that a long copy saves its progress. */
+    /** The time limit of one upload call, so that a long upload saves its progress regularly. */
     private static final long UPLOAD_BUDGET_MS = 10_000;
 
     private static final long REWRITE_BUDGET_MS = 1_000;
 
-    /** The first copy of a compacted partition may take this long, even if its delete.retention.ms is shorter. */
+    /**
+     * The first upload of a compacted partition may take this long before it is restarted for possibly missed
+     * tombstones, even if {@code delete.retention.ms} is shorter.
+     */
     private static final long FIRST_COPY_MS = 3_600_000;
 
-    /** Limits the log lines for one batch of findings. */
+    /** The maximum number of damaged objects that are logged at once. */
     private static final int MAX_LOGGED_OBJECTS = 10;
 
     /**
      * @param settings adds the node's defaults to the settings of a topic
-     * @param slackBytes see {@link Rewrite#due}
+     * @param slackBytes how much the backup of a compacted partition may grow beyond twice its size before it is
+     *     uploaded again
      */
     record Dependencies(
             BackupRules rules,
@@ -75,13 +81,22 @@ final class BackupRun {
     private final Map<PartitionKey, Rewrite> rewrites = new HashMap<>();
     private final Map<Map<String, String>, LogConfig> settings = new HashMap<>();
 
-    /** Copies of earlier runs whose last batch has not been compared with the log yet. */
+    /**
+     * The partitions that an earlier run has backed up, and whose last saved batch has not been compared with the log
+     * yet.
+     */
     private final Set<PartitionKey> inherited;
 
-    /** Partitions that have used up a budget. They are uploaded last, so that the others stay current. */
+    /**
+     * The partitions whose last upload did not finish within the time limit. They are uploaded last, so that they do
+     * not delay the others.
+     */
     private final Set<PartitionKey> slow = new HashSet<>();
 
-    /** The ends of copies that restarted in the last round. Earlier points have the records up to there. */
+    /**
+     * For each partition whose backup was started afresh in the last round, the end offset that it had before. Earlier
+     * restore points have the records up to there.
+     */
     private final Map<PartitionKey, Long> endsBeforeRestart = new HashMap<>();
 
     private final IncidentLog incidents;
@@ -124,7 +139,7 @@ final class BackupRun {
         return verification;
     }
 
-    /** Returns why the first partition lagged in the last point of this run; empty if none did. */
+    /** Returns why the first lagging partition is incomplete in this run's last restore point; empty if none lags. */
     String lagReason() {
         return lagReason;
     }
@@ -135,7 +150,10 @@ final class BackupRun {
         return lastTimeMs;
     }
 
-    /** Returns true once some partitions have kept the others waiting for too long. */
+    /**
+     * Returns true if the next restore point may omit unavailable partitions, because they have delayed it for too
+     * long.
+     */
     boolean acceptsPartial() {
         long waitedMs =
                 dependencies.clock().getAsLong() - Math.max(begunMs, catalog().lastPointMs());
@@ -143,9 +161,9 @@ final class BackupRun {
     }
 
     /**
-     * Uploads the part of a cut that the store lacks, and writes the catalog.
+     * Uploads the records up to the cut's offsets that the store lacks, and writes a catalog.
      *
-     * @return why the catalog is not a point; empty if it is
+     * @return the reason why the catalog only saves progress; empty if it is a restore point
      */
     Optional<String> round(ClusterCut cut) throws IOException {
         boolean acceptsPartial = acceptsPartial() || cut.isPartial();
@@ -172,7 +190,7 @@ final class BackupRun {
             (reached == null ? Optional.of(failure.orElse(unfinished(range))) : apply(range, reached, cut))
                     .ifPresent(reason -> obstacles.put(range.partition(), reason));
         }
-        if (catalog().lastPointMs() == 0) { // the first point must include all partitions
+        if (catalog().lastPointMs() == 0) { // The first restore point must include all partitions
             obstacles.putAll(cut.leftOut());
         }
         if (obstacles.isEmpty() || acceptsPartial) {
@@ -218,7 +236,7 @@ final class BackupRun {
             throws IOException {
         long settledMs =
                 rewrites.values().stream().mapToLong(Rewrite::begunMs).min().orElse(timeMs);
-        if (verification.unrepaired() > 0) { // the previous point is damaged too
+        if (verification.unrepaired() > 0) { // Record that the previous restore point is damaged too
             notePointsDamaged(catalog().lastPointMs());
         }
         Catalog.Health health = new Catalog.Health(next, incidents.list());
@@ -231,7 +249,10 @@ final class BackupRun {
         verification = next;
     }
 
-    /** A rewrite lacks the records that compaction has replaced by newer ones, so it must wait for a point in which its partition is current. */
+    /**
+     * Replaces partitions' extents with those of their finished rewrites. A lagging partition must wait, because its
+     * rewrite lacks records that compaction has replaced with newer ones, which are not uploaded yet.
+     */
     private void applyRewrites(Set<PartitionKey> lagging) {
         rewrites.entrySet().removeIf(it -> {
             boolean isDue = it.getValue().isDone() && !lagging.contains(it.getKey());
@@ -243,7 +264,7 @@ final class BackupRun {
         });
     }
 
-    /** Returns the time of the last point that had all records of a partition. */
+    /** Returns the time of the last restore point that had all records of a partition. */
     private long lastCurrentMs(PartitionKey key) {
         return catalog().lagging().getOrDefault(key, catalog().lastPointMs());
     }
@@ -257,8 +278,9 @@ final class BackupRun {
         if (copy != null && copy.end() > bounds.end() && !copy.extents().isEmpty()) {
             noteDivergence(key);
         }
-        // An inherited copy that starts after the log means a reverted disk. Within a run, it means only that a new
-        // leader lags with deletions.
+        // Start the partition's backup afresh if it does not fit the log. If an earlier run's backup starts after the
+        // log's start, the disk was reverted to a snapshot. Within one run, that only means that a new leader has not
+        // deleted old records yet.
         if (copy == null
                 || copy.end() < bounds.start()
                 || copy.end() > bounds.end()
@@ -283,8 +305,9 @@ final class BackupRun {
     }
 
     /**
-     * Reports records that were deleted while the backup was behind. Records that come and go between two punctual points belong to no
-     * point, and neither do those that Kafka Streams purges from its repartition topics.
+     * Reports an incident if records were deleted from the log before the backup, running late, had saved them. Records
+     * that are written and deleted between two on-time restore points are not reported, nor are those that Kafka
+     * Streams purges from its repartition topics.
      */
     private void noteMissedRecords(PartitionKey key, long logStart, ClusterCut cut, long timeMs) {
         PartitionCopy copy = copies.get(key);
@@ -322,7 +345,10 @@ final class BackupRun {
         return empty;
     }
 
-    /** Adds an upload to its copy. Returns why the copy still differs from the cut; empty if it does not. */
+    /**
+     * Adds an uploaded range to the partition's backup. Returns why that backup does not match the cut yet; empty if it
+     * does.
+     */
     private Optional<String> apply(Wanted range, Reached reached, ClusterCut cut) {
         PartitionKey key = range.partition();
         PartitionCopy copy = requireNonNull(copies.get(key));
@@ -344,7 +370,8 @@ final class BackupRun {
             return Optional.of(unfinished(range));
         }
         slow.remove(key);
-        // Compaction may have removed records of the cut in favour of records beyond it.
+        // The restore point would be inconsistent if compaction has replaced records before its end offset with newer
+        // ones after it.
         return reached.compactedAt() > range.to()
                 ? Optional.of(key.topicPartition() + " was compacted while it was copied")
                 : Optional.empty();
@@ -370,7 +397,10 @@ final class BackupRun {
         return "the copy of " + range.partition().topicPartition() + " has not reached the end yet";
     }
 
-    /** Returns true if compaction had the time to remove tombstones and markers that apply to records in the store. */
+    /**
+     * Returns true if the backup has lagged for so long that compaction may have removed tombstones or transaction
+     * markers for records that are already in the store.
+     */
     private boolean mayLackTombstones(PartitionKey key, PartitionCopy copy, long keptMs) {
         long lastPointMs = lastCurrentMs(key);
         long nowMs = dependencies.clock().getAsLong();
@@ -380,7 +410,10 @@ final class BackupRun {
                         : nowMs - copy.begunMs() > Math.max(keptMs, FIRST_COPY_MS));
     }
 
-    /** Works on {@link Rewrite}s for a limited time. Call it only after this cut has become a point; the next point has the results. */
+    /**
+     * Continues the uploads that merge, shrink or repair stored data ({@link Rewrite}), for a limited time. Call this
+     * only after the cut has become a restore point; the next restore point includes the results.
+     */
     void rewrite(ClusterCut cut) throws IOException {
         long timeMs = nextTimeMs();
         Set<ObjectId> damaged = verification.damaged().keySet();
@@ -392,7 +425,7 @@ final class BackupRun {
                 .ifPresent(it -> {
                     rewrites.put(key, it);
                     int epoch = requireNonNull(cut.bounds().get(key)).leaderEpoch();
-                    // A whole log comes last, so that it does not keep merges waiting.
+                    // Rewrites of a whole log go last, so that they do not delay the small merges.
                     ranges.add(
                             it.level() == Extent.FINAL ? ranges.size() : 0,
                             new Wanted(key, epoch, it.next(), -1, it.to(), lifetime(key, cut), 0));
@@ -417,7 +450,7 @@ final class BackupRun {
         return copies.values().stream().flatMap(copy -> copy.extents().stream());
     }
 
-    /** Returns the data objects that later points may list, each with its minimum length. */
+    /** Returns the data objects that future restore points may need, each with its minimum length. */
     Map<ObjectId, Long> neededObjects() {
         return Stream.concat(extents(), rewrites.values().stream().flatMap(it -> it.uploaded().stream()))
                 .collect(Collectors.toMap(Extent::object, it -> (long) it.position() + it.bytes(), Math::max));
@@ -437,7 +470,7 @@ final class BackupRun {
         verification = verification.withPass(verification.passBegunMs(), findings.reachedMs());
     }
 
-    /** Notes damaged objects, which {@link #rewrite} then replaces. */
+    /** Records damaged objects, which {@link #rewrite} then uploads again. */
     void onDamage(List<VerifyPass.Damage> found) {
         if (found.isEmpty()) {
             return;
@@ -450,7 +483,7 @@ final class BackupRun {
             boolean isNeeded = damage.kind().equals(BackupFolder.DATA)
                     ? needed.contains(damage.object())
                     : points.onDamagedCatalog(damage.object());
-            // The sweep deletes objects that are not needed.
+            // A missing object is no damage if it is not needed, because the cleanup deletes such objects.
             if ((isNeeded || !damage.isMissing()) && damaged.putIfAbsent(damage.object(), lastTimeMs) == null) {
                 unrepaired += isNeeded ? 1 : 0;
                 if (added++ < MAX_LOGGED_OBJECTS) {

@@ -20,12 +20,13 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * The state that a backup keeps in the cluster's metadata, as settings for all nodes. It is there because it must not depend on the store:
- * it shows that the store has lost the backup, or that someone else writes to it. In a map of changes, an empty value removes the key.
+ * The state that a backup keeps in the cluster's metadata, as cluster-wide settings. It is kept outside the store, so
+ * that it can reveal that the store has lost the backup, or that another cluster writes to it. In a map of changes, an
+ * empty value removes the key.
  */
 record BackupSettings(Map<String, String> values) {
 
-    /** The place and folder that have received a catalog. */
+    /** The setting with the store and folder to which this cluster has written a catalog. */
     static final String USED = "backup.used.folder";
 
     /** The time of the last {@code tailrace backup verify}. */
@@ -34,10 +35,16 @@ record BackupSettings(Map<String, String> values) {
     /** The time of the last {@code tailrace backup clear}. */
     static final String CLEARED = "backup.cleared.ms";
 
-    /** The folder that the cluster has left to a second writer, the time of that writer's first point, and the time of leaving. */
+    /**
+     * The setting that records a folder which this cluster has abandoned because another cluster writes to it: its
+     * name, the time of the other cluster's first restore point, and the time of the move.
+     */
     private static final String SHARED = "backup.shared.folder";
 
-    /** Prefix of a key for each recent run, with its start as the value. Separate keys cannot overwrite each other. */
+    /**
+     * The prefix of the settings that list this cluster's recent backup runs, each with its start time. Each run has
+     * its own key, so that two controllers cannot overwrite each other's entry.
+     */
     private static final String RUN = "backup.run.";
 
     private static final int MAX_RUNS = 8;
@@ -50,7 +57,7 @@ record BackupSettings(Map<String, String> values) {
         return Optional.ofNullable(values.get(BackupFolder.ID_SETTING));
     }
 
-    /** Returns a time, or 0 if it is absent or malformed. */
+    /** Returns the value of a setting as a time, or 0 if it is absent or malformed. */
     long time(String key) {
         return parseTime(values.getOrDefault(key, ""));
     }
@@ -59,7 +66,10 @@ record BackupSettings(Map<String, String> values) {
         return text.matches("\\d{1,18}") ? Long.parseLong(text) : 0;
     }
 
-    /** Another {@code backup.to} or secret gives another text, so changing them is not a loss of the store. */
+    /**
+     * Returns a text that identifies the folder and its store. It changes with {@code backup.to} and the secret, so
+     * changing these is not mistaken for a lost backup.
+     */
     static String location(BackupFolder folder) {
         return folder.name() + " in " + folder.store();
     }
@@ -68,7 +78,7 @@ record BackupSettings(Map<String, String> values) {
         return location(folder).equals(values.get(USED));
     }
 
-    /** Returns the changes that begin a new folder. */
+    /** Returns the setting changes that move the backup to a new folder. */
     static Map<String, String> newFolder(long nowMs, RandomGenerator random) {
         String day = Instant.ofEpochMilli(nowMs)
                 .atOffset(ZoneOffset.UTC)
@@ -77,7 +87,10 @@ record BackupSettings(Map<String, String> values) {
         return Map.of(BackupFolder.ID_SETTING, day + HexFormat.of().toHexDigits(random.nextInt()));
     }
 
-    /** Returns the changes that leave a folder to a second writer. */
+    /**
+     * Returns the setting changes that move the backup to a new folder, because another cluster writes to
+     * {@code shared}.
+     */
     static Map<String, String> leave(BackupFolder shared, long sinceMs, long nowMs, RandomGenerator random) {
         Map<String, String> changes = new HashMap<>(newFolder(nowMs, random));
         changes.put(SHARED, shared.name() + " " + sinceMs + " " + nowMs);
@@ -103,7 +116,8 @@ record BackupSettings(Map<String, String> values) {
     }
 
     /**
-     * Returns the changes that register a run, and forget the oldest ones. The last run that has written a point always stays.
+     * Returns the setting changes that register a backup run, and remove the oldest runs. The last run that has written
+     * a restore point always stays.
      *
      * @param points oldest first
      */
@@ -120,7 +134,8 @@ record BackupSettings(Map<String, String> values) {
     }
 
     /**
-     * Returns the points of unregistered runs since this cluster's last run began to write. That run has checked the earlier ones.
+     * Returns the restore points whose runs this cluster has not registered. Points from before this cluster's latest
+     * run are omitted, because that run has checked them.
      *
      * @param points oldest first
      */

@@ -9,12 +9,13 @@ import java.util.List;
  * The state of a cluster's backup, as the controller reports it to all nodes.
  *
  * @param folder the backup's folder in the store; empty until the controller knows it
- * @param lastPointMs the time of the newest point that can be restored; 0 if none is known
+ * @param lastPointMs the time of the newest restore point; 0 if none is known
  * @param bytes the size of the records in the newest catalog
- * @param problem why the last attempt made no point, or which partitions lag in it; else empty. It is shown once the newest point is old
- * @param laggingSinceMs the time of the last point with all records, if later ones lack some; else 0
- * @param verifiedMs the objects from before this time have been read back since; 0 if no pass has finished
- * @param unverified the number of objects that the running pass has yet to read
+ * @param problem why the last attempt wrote no restore point, or which partitions lag in it; else empty. It is shown
+ *     only once the newest restore point is overdue
+ * @param laggingSinceMs if the newest restore points lack records, the time of the last one that has all; else 0
+ * @param verifiedMs all objects written before this time have been verified; 0 if no verification has finished
+ * @param unverified the number of objects that the running verification has yet to read
  * @param faults problems that are shown at once, for as long as they last
  * @param notes findings that put no data at risk, for as long as they last
  */
@@ -33,7 +34,7 @@ public record BackupState(
     static final BackupState STARTING =
             new BackupState("", 0, 0, "the backup is starting", 0, 0, 0, List.of(), List.of(), List.of());
 
-    /** Returns the time of the newest point that has all records of all partitions; 0 if none is known. */
+    /** Returns the time of the newest restore point that has all records of all partitions; 0 if none is known. */
     public long lastWholeMs() {
         if (laggingSinceMs == Catalog.NEVER) {
             return 0;

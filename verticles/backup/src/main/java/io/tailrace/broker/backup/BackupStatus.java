@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /** This node's view of the cluster's backup, built from the controller's reports. Thread-safe. */
 public final class BackupStatus {
 
-    /** A point is old after two intervals and this time. */
+    /** The newest restore point counts as overdue when it is older than two backup intervals plus this time. */
     private static final long GRACE_MS = 10_000;
 
     private final BackupRules rules;

@@ -116,7 +116,10 @@ public final class BackupVerticle extends VerticleBase {
                 });
     }
 
-    /** Checking a topic can take longer than a request may, so the command repeats its request with the same token until the report is ready. */
+    /**
+     * Starts the restore of a topic, or returns the report of the one that was started with the same token. Checking
+     * the topic's data can outlast a request, so the command line polls with that token.
+     */
     private synchronized Future<String> restoreTopic(String topic, Map<String, String> arguments, boolean dryRun) {
         String token = arguments.getOrDefault(BackupProtocol.TOKEN, "");
         PendingRestore restore = pending;
@@ -213,7 +216,7 @@ public final class BackupVerticle extends VerticleBase {
             }
             case BackupCall.CurrentState it -> {
                 if (services.metadata().image().controllerId()
-                        != services.nodeId()) { // the controller's own state is newer
+                        != services.nodeId()) { // ignored on the controller, whose own state is newer
                     status.state(it.state());
                 }
                 yield Future.succeededFuture(new Confirmed());
@@ -231,7 +234,10 @@ public final class BackupVerticle extends VerticleBase {
                 : vertx.timer(IMAGE_POLL_MS).compose(later -> awaitImage(version, triesLeft - 1));
     }
 
-    /** A coordinator responds only after it has started writing the markers that its predecessor left unfinished. */
+    /**
+     * Confirms that all transaction coordinators of this node are loaded. A loaded coordinator has also started writing
+     * the markers that its predecessor left unfinished.
+     */
     private Future<BackupCall> askCoordinators() {
         return new TransactionCoordinators(services.nodeId(), services.bus(), services.metadata(), services.apis())
                 .askAll(new TransactionRequest.Describe(""))

@@ -6,11 +6,12 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import java.util.Map;
 
 /**
- * A state that the cluster could have been in: each transaction has all of its markers or none, and each committed offset has its records.
+ * A consistent set of offsets for a restore point: below them, each transaction has all of its markers or none, and
+ * each committed group offset refers to included records.
  *
  * @param bounds the offsets of the partitions that the cut includes
  * @param leftOut the other partitions, each with the reason
- * @param isPartial true if the partitions that are left out may split transactions, or hold offsets or schemas
+ * @param isPartial true if leaving out those partitions may split transactions, or lose group offsets or schemas
  */
 record ClusterCut(
         ClusterImage image, Map<PartitionKey, Bounds> bounds, Map<PartitionKey, String> leftOut, boolean isPartial) {

@@ -26,19 +26,21 @@ import org.apache.kafka.common.internals.Topic;
  * Finds a {@link ClusterCut} while clients keep running. The order of the steps makes it consistent:
  *
  * <ol>
- *   <li>Log starts. Records that an application deletes after a commit are in the cut, unless the commit is.
+ *   <li>The log start offsets are read. So if an application deletes records after committing their offsets, the cut
+ *       has the records or the commit.
  *   <li>Transaction coordinators finish the markers that they have begun, and hold back all others.
- *   <li>Ends of the topics with the positions of groups.
- *   <li>Ends of all other topics. They are read later, so no position lies beyond them.
- *   <li>The end of the registry's topic, so that each record has its schema.
+ *   <li>The end offsets of the topics that store group offsets are read.
+ *   <li>The end offsets of all other topics are read. They are read later, so no group offset lies beyond them.
+ *   <li>The end offset of the registry's topic is read last, so that each record has its schema.
  *   <li>The markers are released. The cut is valid if no leader has changed.
  * </ol>
  *
- * <p>{@code __transaction_state} is left out: a restore aborts what is open, and producers get new ids.
+ * <p>{@code __transaction_state} is left out: a restore aborts open transactions, and producers get new ids.
  *
- * <p>A partition without a leader is left out too. That makes the cut partial if it is an internal one, or if the cluster has used transactions:
- * the backup cannot know which of them have written to it since its last copy. A cutter that accepts partial cuts also leaves out the
- * partitions that do not respond, or that markers cannot reach. Each instance makes one cut.
+ * <p>A partition without a leader is left out too. That makes the cut partial if it is an internal one, or if the
+ * cluster has used transactions: the backup cannot know which of them have written to it since its last upload. A
+ * cutter that accepts partial cuts also leaves out the partitions that do not respond, or that markers cannot reach.
+ * Each instance makes one cut.
  */
 final class ClusterCutter {
 
@@ -59,7 +61,7 @@ final class ClusterCutter {
     private final boolean acceptsPartial;
     private final Map<PartitionKey, String> leftOut = new LinkedHashMap<>();
 
-    /** @param hold a random id for the hold on markers */
+    /** @param hold a random id for the request that holds back transaction markers */
     ClusterCutter(Supplier<ClusterImage> images, BackupNodes nodes, long hold, boolean acceptsPartial) {
         this.images = images;
         this.nodes = nodes;
@@ -72,7 +74,7 @@ final class ClusterCutter {
         ClusterImage first = images.get();
         Map<PartitionKey, Long> starts = offsets(first, led(first, TRANSACTIONS.negate()), LOG_START);
         askCoordinators(first, new BackupCall.AwaitCoordinators(first.version()));
-        isPartial(first); // fails before any marker is held back
+        isPartial(first); // throws for a partial cut, before any marker is held back
         Map<PartitionKey, PartitionImage> coordinators = led(first, TRANSACTIONS);
         Map<Integer, BackupCall> release = toLeaders(coordinators, new BackupCall.ReleaseMarkers(hold));
         ClusterImage image;
@@ -118,7 +120,8 @@ final class ClusterCutter {
         if (leftOut.isEmpty()) {
             return false;
         }
-        // A mirror creates the topic of the coordinators, and leaves it empty.
+        // Test for records rather than for the topic, because a mirror creates __transaction_state without using
+        // transactions.
         boolean isPartial = offsets(image, led(image, TRANSACTIONS), HIGH_WATERMARK).values().stream()
                         .anyMatch(end -> end > 0)
                 || leftOut.keySet().stream().anyMatch(key -> !RECORDS.test(key.topic()));
@@ -163,7 +166,10 @@ final class ClusterCutter {
         }
     }
 
-    /** Returns the responses of the leaders. If one declines, this fails, or leaves its partitions out. */
+    /**
+     * Sends the calls to the partitions' leaders, and returns their responses. If a leader fails, its partitions are
+     * left out if partial cuts are accepted; otherwise this throws.
+     */
     private Map<Integer, BackupCall> call(
             Map<PartitionKey, PartitionImage> partitions, Map<Integer, ? extends BackupCall> calls) throws IOException {
         if (!acceptsPartial) {

@@ -30,12 +30,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class ExtentCopier {
 
-    /** An object is finished after the read that exceeds this size, so it has at most 128 MiB unless a batch is large. */
+    /**
+     * An object is finished once it exceeds this size. One read adds little, so an object has at most 128 MiB unless a
+     * batch is large.
+     */
     static final int OBJECT_BYTES = 126 << 20;
 
     private static final int READ_BYTES = 1 << 20;
 
-    /** Takes the index of a checksum if compaction has removed the end of the range. */
+    /** Stored instead of the last batch's checksum if compaction has removed the batches at the end of the range. */
     private static final long NO_BATCH = 1;
 
     private final BackupFolder folder;
@@ -104,10 +107,11 @@ final class ExtentCopier {
     }
 
     /**
-     * Compares the batch before the range with the copy's last one. Leader epochs do not show a difference, because a single node keeps its
-     * epoch when its disk is reverted to a snapshot.
+     * Checks that the log's batch before the range is the last one in the backup. Leader epochs cannot show this,
+     * because a single node keeps its epoch when its disk is reverted to a snapshot.
      *
-     * @return INVALID_RECORD if the batches differ; OFFSET_OUT_OF_RANGE if compaction has made the comparison impossible
+     * @return INVALID_RECORD if the batches differ; OFFSET_OUT_OF_RANGE if compaction has made the comparison
+     *     impossible
      */
     private Errors compareLastBatch(Wanted range) throws IOException {
         LeaderLogs.Fetched read =
@@ -178,7 +182,8 @@ final class ExtentCopier {
             ObjectId id = new ObjectId(timeMs, random.nextLong());
             object = new OpenObject(id, lifetime, folder.create(BackupFolder.DATA, id.leaf()));
             open = object;
-            object.upload().write(ByteBuffer.allocate(1)); // the kind of content: 0 is record batches
+            // The object's first byte is its content type; 0 means record batches.
+            object.upload().write(ByteBuffer.allocate(1));
         }
         Extent extent = new Extent(object.id(), (int) object.upload().position(), batches.remaining(), from, to, 0);
         object.upload().write(batches);

@@ -51,7 +51,10 @@ final class FolderCache {
         return own != null && own.name().equals(name) ? own : RestorePoint.folder(store, secret, Optional.of(name));
     }
 
-    /** Returns the folder that the controller has named. Throws if this node has another secret. */
+    /**
+     * Returns the folder with the name that the controller has sent. Throws if this node has a different
+     * {@code backup.secret}.
+     */
     BackupFolder named(String name) throws IOException {
         BackupFolder folder = withId(name.substring(0, Math.max(0, name.indexOf('-'))));
         if (!folder.name().equals(name)) {

@@ -19,16 +19,18 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Deletes the points that {@link PointRetention} does not keep, and then the objects that no remaining point needs. It compares the store with the
- * catalogs, so it also finds what failed requests have left behind. May run beside a {@link BackupRun}.
+ * Deletes the restore points that {@link PointRetention} does not keep, and then the objects that no remaining point
+ * needs. It compares the store with the catalogs, so it also finds objects that failed requests have left behind. May
+ * run concurrently with a {@link BackupRun}.
  *
- * <p>Within a run, an old object that has left the catalog never returns. So the oldest readable catalog of each run lists all old objects that are needed.
+ * <p>A run never lists an object again after dropping it from its catalog. So the oldest readable catalog of each run
+ * lists all old objects that its later catalogs need.
  */
 final class FolderSweep {
 
     private static final Pattern TIME = Pattern.compile("([0-9a-f]{12})-.*");
 
-    /** Limits one sweep; the next one deletes the rest. */
+    /** The maximum number of objects that one cleanup deletes; the next one deletes the rest. */
     private static final int MAX_DELETIONS = 100_000;
 
     private final BackupFolder folder;
@@ -52,7 +54,7 @@ final class FolderSweep {
         if (kept.isEmpty()) {
             return;
         }
-        // A younger catalog may still be on its way to the store.
+        // Spare recent objects, because the catalog that needs them may still be uploading.
         long arrivedMs = Math.min(kept.getLast().timeMs(), nowMs - Math.min(retentionMs, PointRetention.HOUR_MS));
         delete(BackupFolder.POINTS, arrivedMs, leaf -> PointName.parse(leaf).isPresent());
         Set<String> bases = kept.stream().map(it -> it.base().leaf()).collect(Collectors.toSet());
@@ -82,13 +84,19 @@ final class FolderSweep {
         }
     }
 
-    /** A damaged catalog cannot be restored, so the next one of its run takes its place. */
+    /**
+     * Reads a catalog, or returns empty if it is damaged. A damaged catalog cannot be restored, so its objects need not
+     * be kept.
+     */
     private Optional<Catalog> readIfIntact(PointName point) throws IOException {
         return folder.readNewest(List.of(point), (same, reportedByVerification) -> {})
                 .map(RestorePoint::catalog);
     }
 
-    /** Deletes the objects from before a time that are not needed. Files whose names have another form belong to someone else, and are kept. */
+    /**
+     * Deletes the objects from before a time that are not needed. Files whose names the backup cannot have generated
+     * are kept.
+     */
     private void delete(String kind, long beforeMs, Predicate<String> isNeeded) throws IOException {
         List<String> garbage = new ArrayList<>();
         folder.list(kind, leaf -> {

@@ -65,7 +65,10 @@ final class GroupRestore {
         return consumers.size() + shares.size();
     }
 
-    /** Returns a sentence about the groups that have rejected their offsets; empty if none has. */
+    /**
+     * Commits the groups' offsets. Returns a message that lists the groups for which this failed; empty if there are
+     * none.
+     */
     Optional<String> commit(String topic) {
         for (Map.Entry<String, Map<Integer, OffsetCommitValue>> it : consumers.entrySet()) {
             commit(it.getKey(), node -> commitOffsets(node, it.getKey(), topic, it.getValue()));
@@ -79,7 +82,10 @@ final class GroupRestore {
                         + String.join(", ", rejected.subList(0, Math.min(rejected.size(), MAX_GROUPS_NAMED))) + ".");
     }
 
-    /** The topic exists by now and is being filled, so a failure is reported and does not end the restore. */
+    /**
+     * Commits one group's offsets, with retries. A failure is only recorded for the report, because the topic's restore
+     * has already begun.
+     */
     private void commit(String group, Commit commit) {
         try {
             Errors error = send(group, commit);

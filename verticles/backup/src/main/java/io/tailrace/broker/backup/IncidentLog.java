@@ -7,12 +7,15 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The incidents of a backup, oldest first. Logs each once, and merges its repetitions. */
+/** The incidents of a backup, oldest first. Each is logged once, and repetitions are merged into it. */
 final class IncidentLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(IncidentLog.class);
 
-    /** Every point repeats the list. Beyond this size, new incidents about partitions and topics are only logged. */
+    /**
+     * The maximum size of the list, which is stored in every catalog. Further incidents about partitions and topics are
+     * only logged.
+     */
     private static final int MAX_INCIDENTS = 50;
 
     private final List<Incident> incidents;
@@ -39,7 +42,9 @@ final class IncidentLog {
         }
     }
 
-    /** Removes the incidents that the operator has cleared, and the notes about points that have expired. */
+    /**
+     * Removes the incidents that the operator has cleared, and those about damaged restore points that have expired.
+     */
     void remove(long clearedMs, long expiredMs) {
         incidents.removeIf(it -> it.timeMs() <= clearedMs || (!it.isProblem() && it.timeMs() < expiredMs));
     }

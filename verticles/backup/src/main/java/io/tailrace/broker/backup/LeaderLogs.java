@@ -10,7 +10,7 @@ import org.apache.kafka.common.protocol.Errors;
 interface LeaderLogs {
 
     /**
-     * @param error OFFSET_OUT_OF_RANGE also if the log has diverged from the reader's
+     * @param error OFFSET_OUT_OF_RANGE also if the log has diverged from the requested epoch and offset
      * @param batches whole batches, including those beyond the high watermark; valid until the next read
      */
     record Fetched(Errors error, ByteBuffer batches, long highWatermark) {}

@@ -6,8 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Decides which catalogs stay: all points of the last hour, one a minute for a day, then one an hour, and the last before each deletion of a
- * topic. The newest point before the retention's beginning stays too, so every moment since then has a point, and the newest point is never deleted.
+ * Decides which restore points are kept: all of the last hour, one a minute for a day, then one an hour, and the last
+ * before each deletion of a topic. The newest point that is older than the retention is kept too. So every moment
+ * within the retention can be restored, and the newest point is never deleted.
  */
 final class PointRetention {
 

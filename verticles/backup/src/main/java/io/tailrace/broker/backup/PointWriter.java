@@ -9,10 +9,13 @@ import io.tailrace.broker.backup.store.DamagedObjectException;
 import io.tailrace.broker.backup.store.Deadlines;
 import java.io.IOException;
 
-/** Writes the catalogs of one run, each as the changes since a base. A new base follows when the changes have cost as much as one. */
+/**
+ * Writes the catalogs of one backup run. Each is stored as its differences from a full catalog, the base. A new base is
+ * written when the differences written so far add up to the size of one.
+ */
 final class PointWriter {
 
-    /** The store has lost a catalog of this run, so the run cannot continue. */
+    /** A catalog that this backup run wrote has disappeared from the store, so the run cannot continue. */
     static final class FolderLostException extends IOException {
 
         private static final long serialVersionUID = 1L;
@@ -22,7 +25,7 @@ final class PointWriter {
         }
     }
 
-    /** A request costs about as much as storing these bytes. */
+    /** The cost of one request to the store, expressed in bytes, for deciding when to write a new full catalog. */
     private static final int REQUEST_BYTES = 16 << 10;
 
     private final BackupFolder folder;
@@ -44,7 +47,10 @@ final class PointWriter {
         return newest;
     }
 
-    /** Returns true if the newest point needs this catalog. If it is the base, the next point gets a new one. */
+    /**
+     * Handles a damaged catalog, and returns true if the newest restore point needs it. If it is the current full
+     * catalog, the next restore point writes a new one.
+     */
     boolean onDamagedCatalog(ObjectId id) {
         boolean isBase = id.equals(new ObjectId(baseMs, run));
         if (isBase) {
@@ -53,7 +59,12 @@ final class PointWriter {
         return isBase || id.timeMs() == newest.lastPointMs();
     }
 
-    /** @param timeMs greater than in any call before; the catalog is a complete point if this is its last point's time */
+    /**
+     * Writes a catalog to the store.
+     *
+     * @param timeMs the catalog's time, greater than in any earlier call. The catalog is a restore point if this equals
+     *     its {@code lastPointMs}, and otherwise only saves progress
+     */
     void write(Catalog catalog, long timeMs) throws IOException {
         ObjectId id = new ObjectId(timeMs, run);
         if (baseMs > 0) {

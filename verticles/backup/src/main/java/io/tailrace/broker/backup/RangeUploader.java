@@ -24,16 +24,19 @@ import java.util.TreeMap;
 /** Asks the leaders to upload ranges of their logs, and checks that the objects have arrived. Blocks. */
 record RangeUploader(BackupFolder folder, BackupNodes nodes) {
 
-    /** Covers the object in flight when the budget ends, on a slow link. A store that hangs fails much sooner. */
+    /**
+     * The timeout of an upload call. It is long, because a node finishes its current object after the call's time
+     * limit, which takes a while on a slow link. A store that hangs causes an error much sooner.
+     */
     private static final long TIMEOUT_MS = 1_200_000;
 
     /**
-     * @param reached lacks the ranges that no leader began
+     * @param reached the result for each partition whose upload a leader has started
      * @param failures one for each node that stopped because of an error
      */
     record Results(Map<PartitionKey, Reached> reached, List<String> failures) {}
 
-    /** Each leader uploads its ranges in the order of the list, until the budget ends. */
+    /** Has each leader upload its ranges in list order, for about {@code budgetMs}. */
     Results upload(List<Wanted> ranges, ClusterCut cut, long timeMs, long budgetMs) {
         Map<Integer, UploadRanges> calls = new TreeMap<>();
         ranges.forEach(range -> calls.computeIfAbsent(
@@ -56,7 +59,10 @@ record RangeUploader(BackupFolder folder, BackupNodes nodes) {
         return results;
     }
 
-    /** A node that writes to a directory of its own would make points that cannot be restored. */
+    /**
+     * Checks that the controller can read an object that a node has uploaded, and otherwise returns a failure. This
+     * detects nodes that write to different stores, whose backup could not be restored.
+     */
     private Uploaded visible(Uploaded uploaded) {
         Optional<Extent> any =
                 uploaded.ranges().stream().flatMap(it -> it.extents().stream()).findFirst();

@@ -25,7 +25,7 @@ final class RestoreLoop {
     private final BackupNodes nodes;
     private final Consumer<Map<String, String>> publish;
 
-    /** The thread runs while this is above 0. */
+    /** The number of wake-ups that the thread has not handled yet. The thread runs while this is above 0. */
     private final AtomicInteger wakeUps = new AtomicInteger();
 
     private ClusterImage seen = ClusterImage.empty("");

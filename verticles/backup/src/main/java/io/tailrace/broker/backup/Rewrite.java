@@ -11,14 +11,14 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A range of a partition that is in the store already, and is uploaded again between points.
+ * A range of a partition that is already in the store, and is being uploaded again to replace its extents.
  *
- * <p>Each point adds a small extent to a partition with little traffic, so 16 small extents of one level are merged into one of the next
- * level. A compacted log is
- * uploaded again when its copy has doubled, so that the copy does not grow for ever. A rewrite also replaces damaged objects.
+ * <p>This happens for three reasons. Each restore point adds a small extent to a quiet partition, so 16 small extents
+ * of one level are merged into one of the next level. A compacted log is uploaded again when its backup has doubled in
+ * size. And damaged objects are replaced.
  *
- * @param level the level of the new extents; {@link Extent#FINAL} if the range is all of the log
- * @param begunMs no object of the rewrite is older
+ * @param level the merge level of the new extents; {@link Extent#FINAL} if the range is the whole log
+ * @param begunMs the start time; none of the new objects is older
  * @param uploaded the extents that are uploaded so far
  */
 record Rewrite(long from, long to, int level, long begunMs, List<Extent> uploaded) {
@@ -27,7 +27,12 @@ record Rewrite(long from, long to, int level, long begunMs, List<Extent> uploade
     private static final int EXTENTS_SEARCHED = 8 * MERGE_FACTOR;
     private static final long SMALL_BYTES = 16 << 20;
 
-    /** @param slackBytes the growth of a compacted log's copy that never causes a rewrite */
+    /**
+     * Returns the rewrite that a partition's backup needs, if any.
+     *
+     * @param slackBytes how much the backup of a compacted log may grow beyond twice its size before it is uploaded
+     *     again
+     */
     static Optional<Rewrite> due(PartitionCopy copy, boolean isCompacted, long slackBytes, long nowMs) {
         if (isCompacted && copy.bytes() > 2 * copy.wholeBytes() + slackBytes) {
             return Optional.of(new Rewrite(copy.start(), copy.end(), Extent.FINAL, nowMs, List.of()));
@@ -49,8 +54,8 @@ record Rewrite(long from, long to, int level, long begunMs, List<Extent> uploade
     }
 
     /**
-     * Returns a rewrite of the first damaged extents, which spans small intact stretches. If compaction has changed that range, the whole log
-     * is uploaded.
+     * Returns a rewrite that replaces the first damaged extents, together with short intact ranges between them. It
+     * covers the whole log if a damaged extent may contain compacted data.
      */
     static Optional<Rewrite> repair(PartitionCopy copy, Set<ObjectId> damaged, long nowMs) {
         Extent first = null;
@@ -82,9 +87,8 @@ record Rewrite(long from, long to, int level, long begunMs, List<Extent> uploade
     }
 
     /**
-     * Returns true if the result must be discarded. A part of a log that was compacted meanwhile may lack the tombstones and markers for
-     * the records in
-     * the extents before it.
+     * Returns true if this partial rewrite must be discarded, because its range has been compacted. It might then lack
+     * tombstones or transaction markers that apply to records in earlier extents.
      */
     boolean isInvalidatedBy(Reached reached) {
         return level != Extent.FINAL && reached.compactedAt() >= 0;
@@ -96,13 +100,13 @@ record Rewrite(long from, long to, int level, long begunMs, List<Extent> uploade
                 from, to, level, begunMs, Stream.concat(uploaded.stream(), more).toList());
     }
 
-    /** Returns the copy with the extents of this finished rewrite. */
+    /** Returns the partition's backup with the extents of this finished rewrite in place of the old ones. */
     PartitionCopy finished(PartitionCopy copy) {
         PartitionCopy changed = copy.replacing(uploaded);
         return level == Extent.FINAL ? changed.renewed() : changed;
     }
 
-    /** Returns the copy with this range excluded from further merges. */
+    /** Returns the partition's backup with this range marked so that it is never merged again. */
     PartitionCopy abandoned(PartitionCopy copy) {
         return copy.replacing(copy.extents().stream()
                 .filter(it -> it.to() > from && it.to() <= to)

@@ -42,7 +42,10 @@ record TopicFilling(BackupDependencies services, FolderCache folders, Deadlines 
 
     private static final Logger LOG = LoggerFactory.getLogger(TopicFilling.class);
 
-    /** The call ends when the leader has finished or is fenced, so it needs no real timeout. */
+    /**
+     * The timeout for a leader to fill its partitions. It is practically unlimited, because the call also ends if the
+     * leader is fenced.
+     */
     private static final long FILL_TIMEOUT_MS = TimeUnit.DAYS.toMillis(1);
 
     private static final long APPEND_TIMEOUT_MS = 30_000;
@@ -68,7 +71,10 @@ record TopicFilling(BackupDependencies services, FolderCache folders, Deadlines 
         services.submit(new ControllerRequest.ChangeMirror(new MirrorChange.Switch(List.of(done))), deadlines);
     }
 
-    /** Followers reject batches of a higher epoch than their partition's. */
+    /**
+     * Raises the restored topic's leader epochs to those in the backup, because followers reject batches with a higher
+     * epoch than their partition's.
+     */
     private void raiseEpochs(TopicImage topic) throws IOException {
         TopicSource source = TopicSource.of(topic).orElseThrow();
         TopicImage old = folders.any(source.folder())
@@ -132,7 +138,8 @@ record TopicFilling(BackupDependencies services, FolderCache folders, Deadlines 
             }
         });
         long end = align(partition, leaderEpoch, copy.start());
-        // An earlier attempt may have left records that the followers lack.
+        // Check that the high watermark has reached the end. An earlier attempt may have appended records that the
+        // followers lack.
         var committed =
                 new ListOffsets(Isolation.READ_UNCOMMITTED, List.of(new ListOffsets.Part(partition, leaderEpoch, -1)));
         if (ask(partition, committed).results().getFirst().offset() != end) {

@@ -34,8 +34,8 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.internals.Topic;
 
 /**
- * Begins the restore of one topic: finds its point, checks it, creates the topic, and commits the offsets of its groups. {@link TopicFilling}
- * writes the records. Blocks.
+ * Begins the restore of one topic: finds its restore point, checks the data, creates the topic, and commits the offsets
+ * of its groups. {@link TopicFilling} writes the records. Blocks.
  *
  * @param isAwaited returns false once the command has stopped polling
  */
@@ -48,16 +48,22 @@ record TopicRestore(
 
     private static final long TIMEOUT_MS = 10_000;
 
-    /** A topic up to this size is always checked before it is created. A larger one would be downloaded twice. */
+    /**
+     * A topic up to this size is always verified before it is created. Larger ones are not by default, because that
+     * downloads them twice.
+     */
     private static final long ALWAYS_CHECKED_BYTES = 64 << 20;
 
-    /** The number of partitions whose first records are read to predict retention, if the topic is not checked. */
+    /**
+     * If a topic is not verified, the first batch of this many partitions is read, to warn if retention would delete
+     * restored records.
+     */
     private static final int SAMPLED_PARTITIONS = 8;
 
-    /** The report must fit into one string of Kafka's protocol. */
+    /** The maximum number of lines in a report, which must fit into one string of Kafka's protocol. */
     private static final int MAX_LINES = 50;
 
-    /** Returns the report. */
+    /** Checks the backup and starts the restore, unless this is a dry run. Returns the report for the operator. */
     String begin(String topic, Map<String, String> arguments, boolean dryRun) throws IOException {
         ClusterImage live = services.metadata().image();
         String name = arguments.getOrDefault(BackupProtocol.AS, topic);
@@ -129,7 +135,10 @@ record TopicRestore(
         return some;
     }
 
-    /** Returns a warning if partitions of the topic lag in this point. Throws if they make it partial, and the operator has not accepted that. */
+    /**
+     * Returns a warning if partitions of the topic lack records in this restore point. Throws if the point is partial,
+     * and the operator has not passed {@code --partial}.
+     */
     private static Optional<String> checkLag(Catalog catalog, TopicImage topic, boolean isPartial) throws IOException {
         String partitions = catalog.lagging().keySet().stream()
                 .filter(it -> it.topicId().equals(topic.id()))
@@ -186,15 +195,18 @@ record TopicRestore(
         return settings;
     }
 
-    /** An older controller could not read the requests of a restore, and an older leader would accept producers. */
+    /**
+     * Throws unless all nodes run a release that can restore topics. An older controller could not read the requests,
+     * and an older leader would accept producers during the restore.
+     */
     private void requireRestoringReleases(ClusterImage live) throws IOException {
         Map<Integer, BackupCall> running = new TreeMap<>();
         live.brokers().values().stream()
                 .filter(node -> !node.fenced())
                 .forEach(node -> running.put(node.id(), new BackupCall.FindOffsets(0, List.of(), false)));
         if (running.size() < live.brokers().size()) {
-            nodes.askOrThrow(
-                    running, TIMEOUT_MS); // a node that is down gets no replica, and its release may be unknown
+            // Ask only the running nodes. One that is down gets no replica, and its release may be unknown.
+            nodes.askOrThrow(running, TIMEOUT_MS);
         } else {
             var knownToAll = new ControllerRequest.FeatureUpdate(
                     MirrorState.FEATURE, (short) 1, ControllerRequest.Downgrade.NOT_ALLOWED);
@@ -202,7 +214,10 @@ record TopicRestore(
         }
     }
 
-    /** Clients may have created a deleted topic again. Without a time, the deleted one is meant. */
+    /**
+     * Finds the restore point for a topic. Without {@code --at}, a deleted topic of that name is preferred, because
+     * clients may have recreated it since.
+     */
     private RestorePoint point(
             String topic, Map<String, String> arguments, ClusterImage live, Consumer<String> warnings)
             throws IOException {

@@ -8,11 +8,11 @@ import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The source of a topic's records during its restore. The topic's {@link MirrorState} holds this, so the restore survives restarts, and
- * producers are rejected until it is done.
+ * The source of a topic's records during its restore. The topic's {@link MirrorState} holds this, so the restore
+ * survives restarts, and producers are rejected until it is done.
  *
  * @param topicId the id that the topic had in the backup
- * @param skipsDamage true if the restore continues behind damaged objects
+ * @param skipsDamage true if the restore skips damaged objects instead of failing
  */
 record TopicSource(String folder, PointName point, Uuid topicId, boolean skipsDamage) {
 

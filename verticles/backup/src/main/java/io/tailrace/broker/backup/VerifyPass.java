@@ -23,14 +23,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class VerifyPass {
 
-    /** The store retries by itself, so a few failures in a row are worth a report. */
+    /**
+     * The number of consecutive failures before one is reported. It is low, because the store's client already retries
+     * each request.
+     */
     private static final int FAILURES_BEFORE_REPORT = 3;
 
-    /** @param kind one of the kinds of {@link BackupFolder} */
+    /** @param kind the object's directory, such as {@link BackupFolder#DATA} */
     record Damage(String kind, ObjectId object, boolean isMissing, String reason) {}
 
     /**
-     * @param reachedMs see {@link Verification#passReachedMs}
+     * @param reachedMs all objects written before this time have been read
      * @param intact data objects that were read without an error
      */
     record Findings(long reachedMs, List<Damage> damage, List<ObjectId> intact) {}
@@ -113,7 +116,8 @@ final class VerifyPass {
     private void verify(Target target, ObjectVerifier.Throttle throttle) throws IOException {
         try {
             folder.verify(target.kind(), target.leaf(), target.minBytes(), throttle);
-            // Without a known length, a truncated object looks intact.
+            // Report an object as intact only if its expected length is known, because a truncated one also decrypts
+            // without an error.
             if (needed.containsKey(target.object())) {
                 synchronized (this) {
                     intact.add(target.object());

@@ -79,7 +79,7 @@ public record BackupFolder(ObjectStore store, String name, StoreKey key) {
         }
     }
 
-    /** Returns the names of all catalogs, oldest first. */
+    /** Returns the names of all catalogs, oldest first. They include those that only save progress. */
     public List<PointName> points() throws IOException {
         List<PointName> points = new ArrayList<>();
         list(POINTS, leaf -> PointName.parse(leaf).ifPresent(points::add));
@@ -87,7 +87,7 @@ public record BackupFolder(ObjectStore store, String name, StoreKey key) {
         return points;
     }
 
-    /** @throws DamagedObjectException if the point or its base is damaged or missing */
+    /** @throws DamagedObjectException if the catalog, or the full catalog that it builds on, is damaged or missing */
     public Catalog read(PointName point) throws IOException {
         return read(point, readBase(point));
     }
@@ -96,7 +96,7 @@ public record BackupFolder(ObjectStore store, String name, StoreKey key) {
         return read(BASES, point.base().leaf(), Catalog.EMPTY);
     }
 
-    /** @param base from {@link #readBase} */
+    /** @param base the full catalog that this one builds on, from {@link #readBase} */
     public Catalog read(PointName point, Catalog base) throws IOException {
         return read(POINTS, point.leaf(), base);
     }
@@ -113,7 +113,8 @@ public record BackupFolder(ObjectStore store, String name, StoreKey key) {
      * Reads the newest of these catalogs that is not damaged.
      *
      * @param candidates oldest first
-     * @param onDamage receives each newer catalog that was skipped; of a damaged base, only the newest catalog
+     * @param onDamage receives each newer catalog that was skipped. If several build on the same damaged full catalog,
+     *     it receives only the newest of them
      */
     public Optional<RestorePoint> readNewest(
             List<PointName> candidates, BiConsumer<PointName, DamagedObjectException> onDamage) throws IOException {
@@ -149,7 +150,7 @@ public record BackupFolder(ObjectStore store, String name, StoreKey key) {
     }
 
     /**
-     * Reads a whole object. A catalog is also decompressed, which shows whether it is complete.
+     * Reads a whole object to check it. A catalog is also decompressed, which detects truncation.
      *
      * @throws DamagedObjectException if it is missing, changed or shorter than {@code minBytes}
      */

@@ -25,16 +25,18 @@ import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
 
 /**
- * A cluster at one moment: its metadata, and where the records of its partitions are in the store.
+ * The index of a backup at one moment: the cluster's metadata, and where the records of its partitions are in the
+ * store.
  *
- * @param copies has no entry for a partition that never had a record
- * @param lastPointMs the time of the newest complete point, this one included; 0 if there is none
- * @param settledMs later catalogs of the same run list an object from before this time only if this catalog lists it
- * @param lagging partitions that had no leader or could not be copied, each with the time of the last point that had all of its records, or
- *     {@link #NEVER}
- * @param partialSinceMs 0, unless the newest point is partial: it may split transactions, or lack records that earlier points have. Then the
- *     time of the last point that is not partial, or {@link #NEVER}
- * @param health empty in the catalogs of releases that do not verify their backups
+ * @param copies the stored records of each partition; no entry for a partition that never had a record
+ * @param lastPointMs the time of the newest restore point, which may be this catalog; 0 if there is none
+ * @param settledMs the time before which objects that this catalog does not list are obsolete: no later catalog of the
+ *     same run will list them
+ * @param lagging the partitions that had no leader or could not be copied, each with the time of the last restore point
+ *     that had all of its records, or {@link #NEVER}
+ * @param partialSinceMs 0 normally. If the newest restore point is partial, meaning that it may split transactions or
+ *     lack records of earlier points, the time of the last point that is not, or {@link #NEVER}
+ * @param health the verification results and incidents; empty in catalogs of earlier releases
  */
 public record Catalog(
         ClusterImage image,
@@ -49,10 +51,10 @@ public record Catalog(
     public static final Catalog EMPTY =
             new Catalog(ClusterImage.empty(""), Map.of(), 0, 0, Map.of(), 0, Optional.empty());
 
-    /** Takes the place of a point's time if there has been no such point. */
+    /** A placeholder for the time of a restore point, which means that there has been no such point. */
     public static final long NEVER = 1;
 
-    /** The findings of the cluster about its backup. */
+    /** The verification results and incidents of the backup. */
     public record Health(Verification verification, List<Incident> incidents) {
 
         public static final Health NONE = new Health(Verification.NONE, List.of());
@@ -60,7 +62,11 @@ public record Catalog(
 
     private static final int FORMAT = 1;
 
-    /** @param image a metadata snapshot; empty if it is that of the base */
+    /**
+     * The serialized form of a catalog, as its differences from a full catalog.
+     *
+     * @param image a metadata snapshot; empty if it equals that of the full catalog
+     */
     private record Stored(
             int format,
             ByteBuffer image,
@@ -76,7 +82,7 @@ public record Catalog(
         lagging = Map.copyOf(lagging);
     }
 
-    /** Returns the oldest time of the lagging partitions, or 0 if there are none. */
+    /** Returns the earliest time since which a partition has lagged, or 0 if none lags. */
     public long laggingSinceMs() {
         return lagging.values().stream().min(Long::compare).orElse(0L);
     }
@@ -105,7 +111,7 @@ public record Catalog(
         return partialSinceMs > 0;
     }
 
-    /** Returns a sentence with the operator's choices at a partial point. */
+    /** Returns a sentence that tells the operator how to proceed if this restore point is partial. */
     public String partialChoices() {
         return "Restore it with --partial"
                 + (partialSinceMs == NEVER
@@ -113,7 +119,10 @@ public record Catalog(
                         : ", or restore the last whole point with --at " + Instant.ofEpochMilli(partialSinceMs));
     }
 
-    /** Returns the highest position that a group may have after a restore: the end of a lagging partition, else no limit. */
+    /**
+     * Returns the highest offset that a group may have in this partition after a restore: the end of the stored records
+     * if the partition lags, and otherwise {@link Long#MAX_VALUE}.
+     */
     long maxPosition(PartitionKey partition) {
         PartitionCopy copy = copies.get(partition);
         if (!lagging.containsKey(partition)) {
@@ -135,13 +144,19 @@ public record Catalog(
                 .collect(Collectors.toCollection(HashSet::new));
     }
 
-    /** Returns the objects that the cluster has found damaged or missing, also those that only earlier points need. */
+    /**
+     * Returns the objects that verification has found damaged or missing, including those that only earlier restore
+     * points need.
+     */
     public Set<ObjectId> knownDamage() {
         return health.orElse(Health.NONE).verification().damaged().keySet();
     }
 
-    /** Encodes the differences from an earlier catalog. A partition's copy may disappear only with its topic. */
-    @SuppressWarnings("ReferenceEquality") // an unchanged copy is the same instance
+    /**
+     * Encodes the differences from an earlier catalog. The format cannot express the removal of a partition, except by
+     * deleting its topic.
+     */
+    @SuppressWarnings("ReferenceEquality") // an unchanged PartitionCopy is the same instance
     public byte[] changesSince(Catalog base) throws IOException {
         List<PartitionCopy> changed = new ArrayList<>();
         copies.forEach((partition, copy) -> {

@@ -11,24 +11,28 @@ import java.util.BitSet;
 import org.apache.kafka.common.record.internal.RecordBatch;
 
 /**
- * Finds the next intact batch behind the damage in an extent. Positions count from the beginning of the object, before encryption.
+ * Finds the next intact batch after the damage in an extent. Positions count from the beginning of the object, before
+ * encryption.
  *
- * <p>A record's value may look like a batch. So a position counts only if the lengths of the batches from there lead exactly to the end of
- * the extent, or to further damage.
+ * <p>A record's value may look like a batch. So a position counts only if the lengths of the batches from there lead
+ * exactly to the end of the extent, or to further damage.
  */
 final class DamagedExtent {
 
     private static final int FRAME_BYTES = DecryptedRange.FRAME_CONTENT_BYTES;
     private static final int WINDOW_BYTES = 64 * FRAME_BYTES;
 
-    /** Base offset, length, leader epoch and magic byte. */
+    /** The size of the header fields that identify a batch: base offset, length, leader epoch and magic byte. */
     private static final int HEAD_BYTES = RestoredBatches.PREFIX_BYTES + Integer.BYTES + 1;
 
     private final BackupFolder folder;
     private final Extent extent;
     private final int end;
 
-    /** Has one frame more than the step between windows, so that a head never spans two windows. */
+    /**
+     * The decrypted part of the object that is being searched. Consecutive windows overlap by one frame, so that each
+     * batch header lies completely within one.
+     */
     private final ByteBuffer window = ByteBuffer.allocate(WINDOW_BYTES + FRAME_BYTES);
 
     private final BitSet readableFrames = new BitSet();
@@ -40,9 +44,9 @@ final class DamagedExtent {
         this.end = extent.position() + extent.bytes();
     }
 
-    /** Returns the position of the first batch behind an unreadable one, or the end of the extent. */
+    /** Returns the position of the first batch after an unreadable one, or the end of the extent. */
     int nextBatch(int unreadable, long minOffset) throws IOException {
-        // If the header is intact, the search skips the batch's own records.
+        // If the unreadable batch has a plausible header, start the search after that batch.
         int candidate = unreadable + Math.max(1, plausibleSize(unreadable, minOffset));
         while (candidate + BatchLayout.HEADER_BYTES <= end) {
             if (!isReadable(candidate)) {
@@ -58,7 +62,7 @@ final class DamagedExtent {
         return end;
     }
 
-    /** Returns the position behind the plausible batches that follow each other from a position. */
+    /** Follows a chain of plausible batch headers from a position, and returns the position where it ends. */
     private int follow(int from, long minOffset) throws IOException {
         int position = from;
         long offset = minOffset;

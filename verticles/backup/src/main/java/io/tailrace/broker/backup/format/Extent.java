@@ -2,7 +2,7 @@
 package io.tailrace.broker.backup.format;
 
 /**
- * Whole batches of one partition in a data object.
+ * A run of complete batches of one partition, stored in a data object.
  *
  * @param position the byte position in the object, before encryption
  * @param from the first offset that the extent covers; its first batch may begin earlier or, after compaction, later

@@ -12,7 +12,7 @@ import java.io.IOException;
  */
 public record MissingRange(long from, long to, int openTransactions, String reason) {
 
-    /** Decides whether a restore continues behind a missing range. */
+    /** Called for each range that cannot be read. It throws to stop the restore, or returns to skip the range. */
     @FunctionalInterface
     public interface Handler {
 

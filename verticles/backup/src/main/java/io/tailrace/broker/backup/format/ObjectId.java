@@ -8,7 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The name of a data object or of a base.
+ * The name of a data object or of a full catalog.
  *
  * @param timeMs the controller's time when it asked for the object
  * @param random makes the name unique
@@ -31,7 +31,7 @@ public record ObjectId(long timeMs, long random) {
         return HexFormat.of().toHexDigits(timeMs, 12);
     }
 
-    /** Returns empty for any other name, such as that of an unfinished upload. */
+    /** Parses an object's name. Returns empty for other names, such as that of an unfinished upload. */
     public static Optional<ObjectId> parse(String leaf) {
         Matcher parts = LEAF.matcher(leaf);
         return parts.matches()

@@ -13,14 +13,15 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The copy of one partition in the store: extents without gaps from the log's start to {@code end}.
+ * The backup of one partition: extents that cover its offsets from {@code start} to {@code end} without gaps.
  *
  * @param start the log start offset; it may lie inside the first extent
  * @param lastEpoch the leader epoch of the last batch, or -1
- * @param checkedEpoch the epoch of the last leader that was seen to have these batches, or -1
- * @param begunMs the time at which this copy was empty
+ * @param checkedEpoch the last leader epoch in which the log was confirmed to have these batches, or -1
+ * @param begunMs the time at which this backup of the partition was started
  * @param wholeBytes the size after the last rewrite of the whole log
- * @param lastChecksum identifies the last batch, so that a later run notices a log with other records at these offsets; 0 if unknown
+ * @param lastChecksum the checksum of the last batch, with which a later run detects a log that has other records at
+ *     these offsets; 0 if unknown
  */
 public record PartitionCopy(
         Uuid topicId,
@@ -75,13 +76,13 @@ public record PartitionCopy(
         return with(overlaid(extents, newer));
     }
 
-    /** Returns a copy that records its current size, after a rewrite of the whole log. */
+    /** Returns a copy whose {@code wholeBytes} is its current size. Call this after a rewrite of the whole log. */
     public PartitionCopy renewed() {
         return new PartitionCopy(
                 topicId, partition, start, end, lastEpoch, checkedEpoch, begunMs, bytes(), extents, lastChecksum);
     }
 
-    /** Returns this copy with only the extents that an earlier state lacks. */
+    /** Returns this copy with only the extents that {@code base} lacks. */
     PartitionCopy changesSince(@Nullable PartitionCopy base) {
         if (base == null || base.begunMs != begunMs) {
             return this;
@@ -90,7 +91,7 @@ public record PartitionCopy(
         return with(extents.stream().filter(it -> !known.contains(it)).toList());
     }
 
-    /** Reverses {@link #changesSince}. */
+    /** Rebuilds the full copy from {@code base} and this result of {@link #changesSince}. */
     PartitionCopy appliedTo(@Nullable PartitionCopy base) {
         return base == null || base.begunMs != begunMs ? this : with(overlaid(base.extents, extents));
     }

@@ -8,13 +8,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The name of a catalog in the store. It suffices to choose or delete a point without reading the catalog.
+ * The name of a catalog in the store. It has enough information to choose or delete a restore point without reading the
+ * catalog.
  *
- * @param id the time of the point, and the random number of the run that wrote it
- * @param baseMs the time of the base that the point's changes apply to; the base is of the same run
- * @param isComplete false if the catalog only saves the progress of a long copy, and cannot be restored
- * @param followsDeletion true if a topic was deleted since the previous catalog, or if partial points begin here; retention then keeps
- *     the previous point
+ * @param id the catalog's time, and the random id of the backup run that wrote it
+ * @param baseMs the time of the full catalog, of the same run, to which this catalog's changes apply
+ * @param isComplete false if the catalog only saves the progress of a long upload, and cannot be restored
+ * @param followsDeletion true if a topic was deleted since the previous catalog, or if this is the first partial
+ *     restore point; retention then keeps the previous point
  */
 public record PointName(ObjectId id, long baseMs, boolean isComplete, boolean followsDeletion) {
 
@@ -42,7 +43,7 @@ public record PointName(ObjectId id, long baseMs, boolean isComplete, boolean fo
                 + (isComplete ? ".point" : ".progress");
     }
 
-    /** Returns empty for any other name. */
+    /** Parses a catalog's name. Returns empty for any other name. */
     public static Optional<PointName> parse(String leaf) {
         Matcher parts = LEAF.matcher(leaf);
         if (!parts.matches()) {

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** A complete point of a backup, read from the store. */
+/** A restore point of a backup, with its catalog read from the store. */
 public record RestorePoint(BackupFolder folder, PointName name, Catalog catalog) {
 
     /**
@@ -39,7 +39,10 @@ public record RestorePoint(BackupFolder folder, PointName name, Catalog catalog)
                         + (atMs == Long.MAX_VALUE ? "" : " until " + Instant.ofEpochMilli(atMs))));
     }
 
-    /** Returns the newest readable point at or before a time that has a wanted topic of that name. */
+    /**
+     * Returns the newest readable restore point, at or before {@code atMs}, that has a topic with this name which
+     * matches {@code wanted}.
+     */
     public static Optional<RestorePoint> findWith(
             BackupFolder folder, String topic, Predicate<TopicImage> wanted, long atMs, Consumer<String> warnings)
             throws IOException {

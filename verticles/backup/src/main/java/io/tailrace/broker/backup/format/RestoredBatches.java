@@ -29,17 +29,18 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The batches of a partition as a restore writes them: those of its copy, checked, and then an abort marker for each transaction that is still
- * open. Every reader of one copy gets the same bytes.
+ * Reads and checks the stored batches of a partition for a restore, and adds an abort marker for each transaction that
+ * is still open at the end. The result is deterministic, so all replicas get the same bytes.
  *
- * <p>Damage becomes a gap in the offsets, as compaction leaves one. Transactions that are open before a gap are aborted in it, as far as it
- * has offsets for their markers: otherwise a later commit of the same producer could reveal aborted records.
+ * <p>Damaged data becomes a gap in the offsets, like one left by compaction. Transactions that are open before a gap
+ * are aborted within it, if it has enough offsets for the markers. Otherwise a later commit of the same producer could
+ * reveal aborted records.
  */
 public final class RestoredBatches {
 
     private static final int CHUNK_BYTES = 1 << 20;
 
-    /** Base offset and length. */
+    /** The size of the first two fields of a batch: base offset and length. */
     static final int PREFIX_BYTES = Long.BYTES + Integer.BYTES;
 
     private static final String UNLISTED = "the catalog lists no object for them";
@@ -69,7 +70,7 @@ public final class RestoredBatches {
     /** The position of the next batch in the object that is being read. */
     private int position;
 
-    /** The offsets before this one have been passed on, or are known to have no records. */
+    /** All offsets below this one have been passed to the sink, or are known to have no records. */
     private long covered;
 
     /** Why the records from {@link #covered} on cannot be read; null while there is no gap. */
@@ -85,7 +86,7 @@ public final class RestoredBatches {
     }
 
     /**
-     * Passes all batches to the sink, about a megabyte at a time. The first batch may begin below the copy's start.
+     * Passes all batches to the sink, about a megabyte at a time. The first batch may begin below the log start offset.
      *
      * @return the number of transactions that were aborted
      * @throws DamagedObjectException at the first missing range
@@ -94,7 +95,10 @@ public final class RestoredBatches {
         return read(folder, copy, List.of(), MissingRange.Handler.FAIL, sink);
     }
 
-    /** Like {@link #read(BackupFolder, PartitionCopy, BatchSink)}, but continues behind damage, and appends more records. */
+    /**
+     * Like {@link #read(BackupFolder, PartitionCopy, BatchSink)}, but passes damaged ranges to {@code missing}, and
+     * appends {@code additions} at the end.
+     */
     public static int read(
             BackupFolder folder,
             PartitionCopy copy,
@@ -166,7 +170,7 @@ public final class RestoredBatches {
         return Optional.empty();
     }
 
-    /** Reads a batch to the position of {@link #chunk}, checks it, and returns its size. */
+    /** Reads the next batch into {@link #chunk}, checks it, and returns its size. */
     private int readBatch(DataInputStream in, Extent extent, int maxBytes) throws IOException {
         try {
             in.readFully(prefix);
@@ -204,7 +208,10 @@ public final class RestoredBatches {
         damage = damage != null ? damage : reason;
     }
 
-    /** Reports the gap, and returns the batches that take its place. */
+    /**
+     * Ends a range of unreadable offsets at {@code to}: reports it, and returns the batches to write in its place, such
+     * as abort markers.
+     */
     private List<ByteBuffer> endGap(long to) throws IOException {
         String reason = damage;
         damage = null;
@@ -215,7 +222,8 @@ public final class RestoredBatches {
         nextOffset = covered;
         List<ByteBuffer> batches = abortOpenTransactions(to);
         if (nextOffset < to && to == copy.end()) {
-            batches.add(emptyBatch(to - 1)); // producers must not get the missing offsets again
+            // An empty batch keeps the log's end offset, so that the lost offsets are not assigned again.
+            batches.add(emptyBatch(to - 1));
         }
         return batches;
     }

@@ -28,8 +28,8 @@ import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 
 /**
- * The offsets that groups had committed at a point, from that point's copy of {@code __consumer_offsets}. A position may lie beyond the copy of
- * a lagging partition, and is then moved back to its end.
+ * Reads the offsets that groups had committed at a restore point, from its {@code __consumer_offsets}. If a partition's
+ * backup lags, an offset beyond its end is moved back to that end.
  */
 public final class SavedPositions {
 
@@ -66,13 +66,17 @@ public final class SavedPositions {
         return groups;
     }
 
-    /** Returns the commits that move groups back to the ends of lagging partitions, for one partition of {@code __consumer_offsets}. */
+    /**
+     * Returns the offset commits to append to one partition of {@code __consumer_offsets}. They move groups back whose
+     * offsets lie beyond the end of a lagging partition's backup.
+     */
     public static List<SimpleRecord> corrections(RestorePoint point, PartitionCopy copy) throws IOException {
         if (point.catalog().lagging().isEmpty()) {
             return List.of();
         }
         SavedPositions positions = new SavedPositions(point, any -> true);
-        positions.replay(copy, MissingRange.Handler.IGNORE); // the restore of the partition reports damage
+        // Damage is reported when this partition itself is restored.
+        positions.replay(copy, MissingRange.Handler.IGNORE);
         List<SimpleRecord> records = new ArrayList<>();
         positions.commits.forEach((key, commit) -> {
             if (positions.moveBack(key, commit)) {
@@ -83,7 +87,10 @@ public final class SavedPositions {
         return records;
     }
 
-    /** Limits a commit to the end of a lagging partition. Returns true if it has changed the commit. */
+    /**
+     * Moves a committed offset back to the end of a lagging partition's backup, if it lies beyond that. Returns true if
+     * it has changed the commit.
+     */
     private boolean moveBack(OffsetCommitKey key, CoordinatorRecord commit) {
         Catalog catalog = point.catalog();
         long end = catalog.image()

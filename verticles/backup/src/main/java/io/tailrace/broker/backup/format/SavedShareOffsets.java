@@ -24,7 +24,10 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.coordinator.share.generated.ShareSnapshotKey;
 import org.apache.kafka.coordinator.share.generated.ShareSnapshotValue;
 
-/** The state that share groups had at a point, from that point's copy of {@code __share_group_state}. Nodes write only snapshots there. */
+/**
+ * Reads the state that share groups had at a restore point, from its {@code __share_group_state}. It reads only
+ * snapshot records, because nodes write no other kind.
+ */
 public final class SavedShareOffsets {
 
     private final RestorePoint point;
@@ -60,13 +63,16 @@ public final class SavedShareOffsets {
         return groups;
     }
 
-    /** Returns the snapshots that move groups back to the ends of lagging partitions, for one partition of {@code __share_group_state}. */
+    /**
+     * Returns the snapshots to append to one partition of {@code __share_group_state}. They move groups back whose
+     * state lies beyond the end of a lagging partition's backup.
+     */
     public static List<SimpleRecord> corrections(RestorePoint point, PartitionCopy copy) throws IOException {
         if (point.catalog().lagging().isEmpty()) {
             return List.of();
         }
         SavedShareOffsets saved = new SavedShareOffsets(point, any -> true);
-        saved.replay(copy, MissingRange.Handler.IGNORE); // the restore of the partition reports damage
+        saved.replay(copy, MissingRange.Handler.IGNORE); // damage is reported when this partition itself is restored
         List<SimpleRecord> records = new ArrayList<>();
         saved.snapshots.forEach((key, snapshot) -> {
             if (saved.moveBack(key, value(snapshot))) {
@@ -77,7 +83,10 @@ public final class SavedShareOffsets {
         return records;
     }
 
-    /** Returns true if it has changed the snapshot. The group then receives all records from its start offset again. */
+    /**
+     * Resets a share group's state if it refers to offsets beyond the end of a lagging partition's backup, and returns
+     * true if so. The group then receives all records from its start offset again.
+     */
     private boolean moveBack(ShareSnapshotKey key, ShareSnapshotValue value) {
         Catalog catalog = point.catalog();
         long end = catalog.image()

@@ -8,13 +8,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The results of reading a backup's objects back. Each catalog stores them, so they survive restarts.
+ * The progress and results of verifying a backup, in passes that each read all of its objects. Each catalog stores this
+ * record, so it survives restarts.
  *
- * @param verifiedMs the start of the last pass whose findings are all repaired in the newest point; 0 if there is none
- * @param passBegunMs the start of a later pass; 0 if there is none
- * @param passReachedMs that pass has read the objects from before this time; {@link #FINISHED} at its end
- * @param unrepaired the number of damaged objects that the newest point needs
- * @param damaged objects and catalogs that were found damaged or missing, each with the last time that a point needed it
+ * @param verifiedMs the start of the last pass that has finished, with all damage repaired; 0 if there is none
+ * @param passBegunMs the start of the current pass; 0 if there is none
+ * @param passReachedMs the current pass has read all objects written before this time; {@link #FINISHED} when it has
+ *     read all
+ * @param unrepaired the number of damaged objects that the newest restore point needs
+ * @param damaged the objects and catalogs that were found damaged or missing, each with the last time that a restore
+ *     point needed it
  */
 public record Verification(
         long verifiedMs, long passBegunMs, long passReachedMs, int unrepaired, Map<ObjectId, Long> damaged) {
@@ -23,7 +26,7 @@ public record Verification(
 
     public static final long FINISHED = Long.MAX_VALUE;
 
-    /** Every point repeats the list, so it must stay small. */
+    /** The maximum number of damaged objects to store. The list is part of every catalog, so it must stay small. */
     private static final int MAX_STORED = 256;
 
     public Verification {
@@ -43,10 +46,11 @@ public record Verification(
     }
 
     /**
-     * Returns the state for a new point. A finished pass counts once a point needs none of the damaged objects.
+     * Returns the verification state to store with a new restore point. A finished pass sets {@code verifiedMs} once a
+     * restore point needs no damaged object.
      *
-     * @param needed the damaged objects that the point needs
-     * @param expiredMs no point from before this time exists
+     * @param needed the damaged objects that the new restore point needs
+     * @param expiredMs the time before which all restore points have expired
      */
     public Verification atPoint(Set<ObjectId> needed, long timeMs, long expiredMs) {
         Map<ObjectId, Long> kept = new HashMap<>(damaged);
@@ -60,7 +64,10 @@ public record Verification(
                 : withDamage(0, newest(kept));
     }
 
-    /** Returns the form for a catalog. If damage does not fit, the pass is dropped too, so that the next run finds it again. */
+    /**
+     * Returns this state, shortened to fit into a catalog. If damaged objects must be dropped from the list, the
+     * current pass is dropped too, so that the next run finds them again.
+     */
     Verification toStore() {
         return damaged.size() <= MAX_STORED ? this : new Verification(verifiedMs, 0, 0, unrepaired, newest(damaged));
     }

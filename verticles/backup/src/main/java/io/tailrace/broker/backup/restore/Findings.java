@@ -20,7 +20,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The missing offsets and the oldest records that a restore has come across. Safe from any thread. */
+/**
+ * Collects what a restore finds while reading: the offsets that are missing, and the age of each partition's first
+ * records. Thread-safe.
+ */
 public final class Findings {
 
     private static final Comparator<PartitionKey> BY_NAME =
@@ -63,7 +66,7 @@ public final class Findings {
         };
     }
 
-    /** Reads only the header of the copy's first batch, to note its age. */
+    /** Records the age of a partition's first batch, by reading only its header. */
     public void sample(PartitionKey partition, PartitionCopy copy) throws IOException {
         if (copy.extents().isEmpty() || copy.extents().getFirst().bytes() < BatchLayout.HEADER_BYTES) {
             return;
@@ -81,7 +84,7 @@ public final class Findings {
         }
     }
 
-    /** Returns true if a partition of the topic has records that are beyond this retention. */
+    /** Returns true if this retention would delete restored records of the topic. */
     public boolean exceeds(TopicImage topic, LogConfig.RetentionConfig retention, long nowMs) {
         return retention.deletes()
                 && topic.partitions().stream()
@@ -93,7 +96,7 @@ public final class Findings {
         if (copy == null || copy.extents().isEmpty()) {
             return false;
         }
-        // Records that were not read are at least as old as their object.
+        // If the first batch was not read, use the time of its object; the records are at least that old.
         long oldestMs = firstTimestamps.getOrDefault(
                 partition, copy.extents().getFirst().object().timeMs());
         return (retention.retentionMs() >= 0 && nowMs - oldestMs > retention.retentionMs())

@@ -37,7 +37,7 @@ final class LogWriter implements AutoCloseable {
         int readInto(RestoredBatches.BatchSink sink) throws IOException;
     }
 
-    /** Returns the number of transactions that were aborted. */
+    /** Writes one partition's log. Returns the number of open transactions that were aborted. */
     int write(PartitionKey partition, PartitionCopy copy, LogConfig config, BatchSource source) throws IOException {
         shard.makeRoom(written++);
         PartitionLog log = shard.create(

@@ -54,7 +54,7 @@ public final class NodeRestore {
     public record Destination(int nodeId, List<Path> logDirs, Path metadataDir, ConfigLayers layers) {}
 
     private interface PartitionWork {
-        /** Returns the number of transactions that were aborted. */
+        /** Restores one partition. Returns the number of open transactions that were aborted. */
         int restore(PartitionKey partition, PartitionCopy copy) throws IOException;
     }
 
@@ -77,7 +77,10 @@ public final class NodeRestore {
         this.findings = new Findings(point);
     }
 
-    /** Reads, decrypts and checks the records of these partitions, and writes nothing. The findings have all damage. */
+    /**
+     * Reads, decrypts and checks the records of these partitions, and writes nothing. Damage does not stop it; the
+     * result lists all of it.
+     */
     public static Totals verify(RestorePoint point, Predicate<PartitionKey> wanted) throws IOException {
         NodeRestore restore = new NodeRestore(point, wanted);
         return restore.inParallel(number -> restore.drain((partition, copy) -> RestoredBatches.read(

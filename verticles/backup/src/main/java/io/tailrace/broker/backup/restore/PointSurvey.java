@@ -24,8 +24,8 @@ import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 
 /**
- * Sorts the points of a backup into usable and damaged ones, without reading records. A point is damaged if its catalog is unreadable, or if
- * it needs an object that is missing or that the cluster has found damaged.
+ * Sorts the restore points of a backup into usable and damaged ones, without reading records. A point is damaged if its
+ * catalog is unreadable, or if it needs an object that is missing or that the cluster has found damaged.
  *
  * @param usable oldest first
  * @param damaged oldest first
@@ -34,7 +34,7 @@ public record PointSurvey(List<PointName> usable, List<PointName> damaged) {
 
     private static final int THREADS = 8;
 
-    /** @param newest the newest readable catalog, which has the cluster's findings */
+    /** @param newest the newest readable catalog, which lists the objects that are known to be damaged */
     public static PointSurvey of(BackupFolder folder, List<PointName> points, Catalog newest) throws IOException {
         Set<ObjectId> intact = new HashSet<>();
         folder.list(BackupFolder.DATA, leaf -> ObjectId.parse(leaf).ifPresent(intact::add));
@@ -47,7 +47,8 @@ public record PointSurvey(List<PointName> usable, List<PointName> damaged) {
                 usable.addAll(usable(folder, sameBase, intact, pool));
             }
         }
-        // A running cluster may have deleted expired points meanwhile.
+        // List the restore points again, so that those that a running cluster has deleted meanwhile are not reported as
+        // damaged.
         Set<PointName> present = usable.size() == points.size() ? usable : Set.copyOf(folder.points());
         return new PointSurvey(
                 points.stream().filter(usable::contains).toList(),

@@ -22,7 +22,10 @@ import org.apache.kafka.common.utils.Utils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The records that the restore of a cluster adds to internal topics. They depend only on the point and the options, so all replicas get the same. */
+/**
+ * The records that the restore of a cluster adds to internal topics. They depend only on the restore point and the
+ * options, so all replicas get the same.
+ */
 final class RestoreAdditions {
 
     private static final Logger LOG = LoggerFactory.getLogger(RestoreAdditions.class);

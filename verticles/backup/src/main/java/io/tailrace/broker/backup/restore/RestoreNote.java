@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The file {@code restored.metadata} beside the metadata log. It is empty while a restore writes the logs. Then it has the metadata that the
- * cluster begins with, until the node has joined that cluster.
+ * The file {@code restored.metadata} beside the metadata log. It is empty while a restore writes the logs. Afterwards
+ * it holds the restored cluster's initial metadata, and it is deleted when the node has joined that cluster.
  */
 public final class RestoreNote {
 

@@ -11,10 +11,11 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.internals.Topic;
 
 /**
- * The operator's choices for the restore of a cluster. All nodes need the same.
+ * The operator's choices for the restore of a cluster. They must be equal on all nodes.
  *
- * @param partial whether to continue behind damaged objects
- * @param schemaIdsToSkip the old cluster may have registered schemas after the point, and clients remember their ids
+ * @param partial whether to skip damaged objects instead of failing
+ * @param schemaIdsToSkip the number of schema ids to leave unused. The old cluster may have assigned them after the
+ *     restore point, and clients may have cached them
  */
 public record RestoreOptions(boolean partial, int schemaIdsToSkip) {
 

@@ -39,7 +39,10 @@ public final class AwsRole {
     private static final String RELATIVE_URI = "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI";
     private static final String FULL_URI = "AWS_CONTAINER_CREDENTIALS_FULL_URI";
 
-    /** Loopback, and the agents of ECS and EKS. */
+    /**
+     * Matches the hosts that may get the container's token without TLS: loopback, and the credential agents of ECS and
+     * EKS.
+     */
     private static final Pattern LOCAL_HOST =
             Pattern.compile("localhost|127(\\.\\d+){3}|\\[::1]|169\\.254\\.170\\.23?|\\[fd00:ec2::23]");
 
@@ -54,9 +57,10 @@ public final class AwsRole {
     }
 
     /**
-     * The role that the variables name; empty if they have a key, which comes first. Sends no request.
+     * Returns the role that the environment variables name. Returns empty if they have an access key, which takes
+     * precedence. Sends no request.
      *
-     * @param mayAskInstance whether the role of the EC2 instance is the last choice
+     * @param mayAskInstance whether to fall back to the role of the EC2 instance
      */
     public static Optional<AwsRole> find(Map<String, String> variables, String region, boolean mayAskInstance) {
         Kind kind;
@@ -75,7 +79,7 @@ public final class AwsRole {
         return Optional.of(new AwsRole(kind, variables, region));
     }
 
-    /** Token files are read each time, because their owners replace them. */
+    /** Fetches temporary credentials. Token files are read on each call, because the platform rotates them. */
     Lease lease(Http http) throws IOException {
         try {
             return switch (kind) {
@@ -120,13 +124,13 @@ public final class AwsRole {
         return ofJson(ask(http, HttpMethod.GET, uri, token.isEmpty() ? Map.of() : Map.of("authorization", token), ""));
     }
 
-    /** The container's token must not cross a network in clear text. */
+    /** Returns true if the container's token may be sent to this URI. It must not cross a network in clear text. */
     static boolean mayGetToken(URI uri) {
         return "https".equals(uri.getScheme())
                 || LOCAL_HOST.matcher(String.valueOf(uri.getHost())).matches();
     }
 
-    /** Version 2 of the metadata service. */
+    /** Fetches the credentials of the EC2 instance's role, with version 2 of the metadata service. */
     private Lease ofInstance(Http http) throws IOException {
         String server = variable("AWS_EC2_METADATA_SERVICE_ENDPOINT").orElse("http://169.254.169.254");
         Map<String, String> lifetime = Map.of("x-aws-ec2-metadata-token-ttl-seconds", "300");
@@ -153,7 +157,7 @@ public final class AwsRole {
         return response;
     }
 
-    @SuppressWarnings("UnusedException") // the parser's message may quote the secrets
+    @SuppressWarnings("UnusedException") // the cause is dropped, because its message may quote the secrets
     private static Lease ofJson(S3Response response) throws IOException {
         try {
             JsonObject json = new JsonObject(response.body());

@@ -49,7 +49,7 @@ public final class Deadlines implements AutoCloseable {
         }
     }
 
-    /** Waits for a time. */
+    /** Sleeps for a time, or throws if this object is closed meanwhile. */
     public void pause(long ms) throws IOException {
         await(
                 new CompletableFuture<Boolean>().completeOnTimeout(true, ms, TimeUnit.MILLISECONDS),
@@ -57,7 +57,10 @@ public final class Deadlines implements AutoCloseable {
                 "a pause");
     }
 
-    /** The failure in words for an operator. Exceptions of file systems often name only the file. */
+    /**
+     * Describes a failure for an operator. It adds the cause to file system exceptions, whose message is often only a
+     * file name.
+     */
     public static String reason(Throwable failure) {
         return switch (failure) {
             case AccessDeniedException it -> it.getFile() + ": permission denied";

@@ -31,9 +31,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Objects as files below a directory, also on NFS: written under a temporary name, synced, renamed, and the folder synced.
+ * Stores objects as files below a directory, which may be on NFS. A file is written under a temporary name, synced and
+ * renamed, and its directory is synced.
  *
- * <p>A call into a file system cannot be abandoned, so other threads make the calls. When all of them hang, requests fail at once.
+ * <p>File system calls cannot be cancelled, so they run on pool threads while the caller waits with a timeout. If all
+ * these threads hang, requests fail at once.
  */
 public final class DirectoryStore implements ObjectStore {
 
@@ -94,7 +96,8 @@ public final class DirectoryStore implements ObjectStore {
     }
 
     @Override
-    @SuppressWarnings("StreamResourceLeak") // closed on another thread, as every call may hang
+    // Release() closes the stream on a pool thread, because closing may hang too.
+    @SuppressWarnings("StreamResourceLeak")
     public void list(String folder, Consumer<String> leaves) throws IOException {
         DirectoryStream<Path> files;
         try {

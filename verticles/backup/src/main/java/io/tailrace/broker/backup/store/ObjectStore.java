@@ -15,7 +15,7 @@ public interface ObjectStore extends AutoCloseable {
     /** An object on its way to the store. It becomes visible completely or not at all. */
     interface Upload extends AutoCloseable {
 
-        /** After a failure the store may still read the array. */
+        /** Appends bytes to the object. After a failure the store may still read the array, so do not reuse it. */
         void write(byte[] bytes, int length) throws IOException;
 
         /** Returns when the object is durable. */
@@ -32,7 +32,7 @@ public interface ObjectStore extends AutoCloseable {
      * Returns a range of an object; fewer bytes, or none, where the object ends.
      *
      * @throws NoSuchFileException if there is no such object
-     * @throws DamagedObjectException if the store cannot read its own disk there
+     * @throws DamagedObjectException if the store gets a disk error when it reads that range
      */
     byte[] read(String name, long position, int length) throws IOException;
 
@@ -43,8 +43,8 @@ public interface ObjectStore extends AutoCloseable {
     void delete(String name) throws IOException;
 
     /**
-     * Declares that a top-level folder has been written to, so that the store never creates it again. Only a file system needs this: without
-     * its mount, it would accept the objects on another disk.
+     * Declares that a top-level folder must exist, so that the store fails rather than create it again. Only a
+     * directory store needs this: if its file system is unmounted, it would write to the disk beneath the mount point.
      *
      * @throws StoreLostException if the folder has disappeared
      */

@@ -7,8 +7,8 @@ import java.io.InputStream;
 import java.util.function.UnaryOperator;
 
 /**
- * Reads encrypted objects back at a limited rate, which authenticates each of their frames. A frame cannot show that the frames behind it
- * are lost, so the caller supplies the length or a decoder that detects the end.
+ * Reads encrypted objects back at a limited rate, which authenticates each of their frames. That does not detect
+ * truncation, so the caller supplies the expected length, or a decoder that detects a missing end.
  */
 public record ObjectVerifier(ObjectStore store, StoreKey key, Throttle throttle) {
 

@@ -14,7 +14,7 @@ final class RoleLogin implements S3Login.Source {
 
     private static final Logger LOG = LoggerFactory.getLogger(RoleLogin.class);
 
-    /** An instance has new credentials this long before the old ones expire. */
+    /** Credentials are renewed this long before they expire. An EC2 instance has new ones by then. */
     private static final Duration MARGIN = Duration.ofMinutes(5);
 
     private static final Duration PAUSE = Duration.ofSeconds(30);

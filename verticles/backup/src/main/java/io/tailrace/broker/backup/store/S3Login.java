@@ -18,7 +18,7 @@ public record S3Login(String keyId, String secretKey, String sessionToken) {
         S3Login get() throws IOException;
     }
 
-    /** From the variables that AWS's own tools read. */
+    /** Reads the credentials from the environment variables that AWS's own tools use. */
     public static S3Login fromEnvironment(Map<String, String> variables) throws IOException {
         return of(
                 variables,
@@ -27,7 +27,7 @@ public record S3Login(String keyId, String secretKey, String sessionToken) {
                         + " on EC2, set backup.s3.instance.role=true");
     }
 
-    /** From the profile {@code default} of a file in the format of AWS's {@code credentials}. */
+    /** Reads the credentials from the profile {@code default} of a file in the format of AWS's {@code credentials}. */
     public static S3Login fromFile(Path file) throws IOException {
         List<String> lines;
         try {
@@ -58,7 +58,7 @@ public record S3Login(String keyId, String secretKey, String sessionToken) {
                 keyId, secretKey, values.getOrDefault("AWS_SESSION_TOKEN", "").strip());
     }
 
-    /** Without the secrets. */
+    /** Omits the secrets. */
     @Override
     public String toString() {
         return "S3Login[" + keyId + "]";

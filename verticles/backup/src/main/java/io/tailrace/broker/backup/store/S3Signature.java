@@ -19,18 +19,18 @@ import java.util.stream.Collectors;
 /** AWS Signature Version 4 for requests to S3. */
 final class S3Signature {
 
-    /** In place of the body's hash. The signed header Content-MD5 protects the body. */
+    /** Sent instead of the SHA-256 hash of an upload's body. The signed header Content-MD5 protects the body. */
     static final String UNSIGNED = "UNSIGNED-PAYLOAD";
 
-    /** The hash of no body. */
+    /** The hash of an empty body. */
     static final String EMPTY = sha256("");
 
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     /**
-     * @param path encoded
-     * @param headers names in lower case, {@code host} among them
+     * @param path the percent-encoded path
+     * @param headers the headers with lower-case names, including {@code host}
      */
     record Unsigned(
             String method, String path, Map<String, String> query, Map<String, String> headers, String bodyHash) {

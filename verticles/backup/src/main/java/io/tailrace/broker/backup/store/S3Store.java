@@ -110,7 +110,10 @@ final class S3Store implements ObjectStore {
         };
     }
 
-    /** Every S3 server checks Content-MD5, and buckets with Object Lock require it. */
+    /**
+     * Uploads an object. It sends Content-MD5, which every S3 server checks, and which buckets with Object Lock
+     * require.
+     */
     private void put(String name, FileChannel file, byte[] md5) throws IOException {
         Map<String, String> headers = Map.of(
                 "content-length", Long.toString(file.size()),
@@ -249,7 +252,7 @@ final class S3Store implements ObjectStore {
         }
     }
 
-    /** Returns false if the server has responded before it had the whole body. */
+    /** Sends the request's body. Returns false if the server responded before it had the whole body. */
     private boolean send(HttpClientRequest request, @Nullable FileChannel body, Future<S3Response> response)
             throws IOException {
         for (long at = 0; body != null && at < body.size(); ) {

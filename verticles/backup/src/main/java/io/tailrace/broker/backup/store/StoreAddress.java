@@ -10,7 +10,7 @@ import java.util.Optional;
 /** Where objects are kept. */
 public sealed interface StoreAddress {
 
-    /** @param spool a local directory for objects on their way to a bucket */
+    /** @param spool a local directory for the temporary files of uploads to a bucket */
     ObjectStore open(Vertx vertx, long timeoutMs, Path spool);
 
     record InDirectory(Path root) implements StoreAddress {
@@ -28,14 +28,14 @@ public sealed interface StoreAddress {
 
     /**
      * @param endpoint scheme, host and port of the server
-     * @param prefix of all names; empty, or ends with a slash
-     * @param role takes the place of the login
+     * @param prefix the prefix of all object names; empty, or ends with a slash
+     * @param role if present, supplies the credentials instead of {@code login}
      */
     record InBucket(
             URI endpoint, String region, String bucket, String prefix, S3Login.Source login, Optional<AwsRole> role)
             implements StoreAddress {
 
-        /** Without a role. */
+        /** Creates an address that uses {@code login}, without an AWS role. */
         public InBucket(URI endpoint, String region, String bucket, String prefix, S3Login.Source login) {
             this(endpoint, region, bucket, prefix, login, Optional.empty());
         }
