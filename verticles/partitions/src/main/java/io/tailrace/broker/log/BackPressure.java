@@ -30,7 +30,7 @@ final class BackPressure {
     private final HostedPartitions partitions;
     private final LogMetrics meters;
 
-    /** The window that has blocked the queue since {@link #drainedMs}, or null. */
+    /** The full replica window that has blocked the queue since {@link #drainedMs}, or null. */
     private @Nullable ReplicaWindow blocker;
 
     private long drainedMs;
@@ -51,14 +51,20 @@ final class BackPressure {
         }
     }
 
-    /** Requests without a connection come from the gateway and have one partition, in which they keep their order. */
+    /**
+     * Returns the key within which requests keep their order: the connection, or the partition for a gateway request.
+     * Those have no connection and only one partition.
+     */
     private static Object sender(Append append) {
         return append.connectionId() == Append.NO_CONNECTION
                 ? append.parts().getFirst().partition()
                 : append.connectionId();
     }
 
-    /** See {@link CancelAppends}. A producer with {@code acks=0} sends nothing again, so its requests stay. */
+    /**
+     * Cancels the waiting requests of a connection (see {@link CancelAppends}), and returns their number. Requests with
+     * {@code acks=0} stay, because their producer would not send them again.
+     */
     int cancel(long connectionId, Replies replies) {
         List<Request> cancelled = queue.remove(connectionId, request -> request.append.acks() != 0);
         Append.Result timedOut = Append.Result.refused(Errors.REQUEST_TIMED_OUT);
@@ -91,10 +97,14 @@ final class BackPressure {
         blocker = queue.drain((request, maxUsage) -> null, request -> append(request, nowMs));
     }
 
-    /** The timeout limits the wait for replicas, as in Kafka. A request that timed out after its append would be sent again. */
+    /**
+     * Appends a request, and extends its deadline by the time that it waited here. As in Kafka, the timeout limits only
+     * the wait for replicas. A request that timed out just after its append would be sent again.
+     */
     private void append(Request request, long nowMs) {
         long deadlineMs = request.append.deadlineMs();
-        long shiftedMs = Math.max(deadlineMs, deadlineMs + (nowMs - request.receivedMs)); // also if the sum overflows
+        // Max() also guards against overflow.
+        long shiftedMs = Math.max(deadlineMs, deadlineMs + (nowMs - request.receivedMs));
         leaders.onAppend(request.call, request.append, shiftedMs, partitions, nowMs);
     }
 

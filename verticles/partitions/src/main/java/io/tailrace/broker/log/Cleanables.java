@@ -29,7 +29,7 @@ final class Cleanables {
         HostedPartition best = null;
         double bestRatio = -1;
         for (HostedPartition partition : partitions.all()) {
-            // Housekeeping periodically loads the other logs if they may be due.
+            // Logs that are not in memory are skipped. Housekeeping loads them when compaction may be due.
             boolean isOut = !partition.log().isInMemory() || request.except().contains(partition.key());
             double ratio = isOut ? -1 : dirtyRatio(partition, nowMs);
             if (ratio > bestRatio) {
@@ -45,7 +45,7 @@ final class Cleanables {
             OptionalDouble ratio = partition.log().dirtyRatio(partition.leader().highWatermark(), nowMs);
             return ratio.orElse(-1);
         } catch (StorageException offline) {
-            return -1; // the next read or write reports it
+            return -1; // the next read or write reports the offline log
         }
     }
 

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The followers' side of {@link LogComparisons}. */
+/** Answers the log comparisons that a newly elected leader requests from this node. See {@link LogComparisons}. */
 final class ComparedLogs {
 
     private ComparedLogs() {}
@@ -47,7 +47,10 @@ final class ComparedLogs {
         return new CompareLogs.Reply(results);
     }
 
-    /** One leader writes each epoch, so two logs with the same epoch at an offset are equal up to there. */
+    /**
+     * Checks whether this log continues the leader's log. Only one leader writes each epoch, so two logs with the same
+     * epoch at an offset are equal up to that offset.
+     */
     private static CompareLogs.Result compare(PartitionLog log, CompareLogs.Part leader) {
         try {
             long end = log.durableEndOffset();

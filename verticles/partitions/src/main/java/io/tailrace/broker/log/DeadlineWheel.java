@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class DeadlineWheel {
 
-    /** Long polls and produce timeouts are hundreds of milliseconds, so this precision suffices. */
+    /**
+     * The precision of deadlines. It suffices because long polls and produce timeouts last hundreds of milliseconds.
+     */
     static final int TICK_MS = 10;
 
     private static final int SLOTS = 1024;
@@ -115,7 +117,10 @@ final class DeadlineWheel {
         }
     }
 
-    /** Takes two passes, because an expiring deadline may cancel or add others in the same slot. */
+    /**
+     * Expires the due deadlines of a slot. It collects them first, because an expiring deadline may cancel or add
+     * others in the same slot.
+     */
     private void expireSlot(int slot, long nowMs) {
         for (Deadline at = slots[slot]; at != null; ) {
             Deadline next = at.next;

@@ -33,7 +33,7 @@ final class DirectoryMoves {
     private final ShardPorts ports;
     private final Runnable idleTurn;
 
-    /** Shared by all shards, to limit the load on the disks. */
+    /** The thread that copies logs. All shards share it, to limit the load on the disks. */
     private final WorkerExecutor copyThread;
 
     private boolean isWaiting;
@@ -64,7 +64,7 @@ final class DirectoryMoves {
             results.replaceAll(result -> result == Errors.NONE ? Errors.KAFKA_STORAGE_ERROR : result);
         }
         if (!isWaiting) {
-            schedule(1); // not in the middle of a turn
+            schedule(1); // later, so that it does not run inside the shard's current turn
         }
         return new MoveLogs.Reply(results);
     }
@@ -93,7 +93,7 @@ final class DirectoryMoves {
     void step() {
         report();
         if (copying || isWaiting || stopping || partitions.brokerEpoch() < 0) {
-            return; // before the node is registered, its image may lack the throttle
+            return; // until the node is registered, its metadata may lack the throttle rate
         }
         long nowMs = System.currentTimeMillis();
         long openAtMs = ports.movePace().openAtMs(ports.metadata().image(), nowMs);

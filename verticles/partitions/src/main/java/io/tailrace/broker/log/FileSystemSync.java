@@ -46,7 +46,10 @@ final class FileSystemSync {
         boolean wasWritten(FileChannel file);
     }
 
-    /** A node that rarely syncs several files never pays for linking the calls. */
+    /**
+     * This many initial syncs do not use {@code syncfs}, so a node that rarely syncs several files never pays for
+     * linking the native calls.
+     */
     static final int FIRST_SYNCS = 32;
 
     static final long MAX_DIRTY_BYTES = 64 << 20;
@@ -54,18 +57,27 @@ final class FileSystemSync {
     static final long SLOW_NANOS = 25_000_000;
     static final long PAUSE_NANOS = 10_000_000_000L;
 
-    /** Every this many syncs, the caller syncs each file, so that the comparison describes the current load. */
+    /**
+     * Once in this many syncs, the caller syncs each file separately. This keeps the timing that {@code syncfs} is
+     * compared with up to date.
+     */
     static final int COMPARE_EVERY = 64;
 
-    /** A busy disk slows both ways alike. Other programs' files make only {@code syncfs} this many times slower. */
+    /**
+     * {@code syncfs} counts as slow if it takes this many times as long as syncing each file. That indicates unsynced
+     * files of other programs, since a busy disk slows both methods alike.
+     */
     private static final int SLOWER_TIMES = 4;
 
-    /** A sync of many files may take this much longer for each. */
+    /** The extra time per file that a {@code syncfs} call may take without counting as slow. */
     private static final long FILE_NANOS = 100_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(FileSystemSync.class);
 
-    /** Network and FUSE file systems may return from {@code syncfs} before the data is durable. */
+    /**
+     * The file systems on which {@code syncfs} is used. Network and FUSE file systems may return from it before the
+     * data is durable.
+     */
     private static final Set<String> TYPES = Set.of("ext4", "xfs");
 
     private final Supplier<Optional<? extends Kernel>> calls;
@@ -147,7 +159,10 @@ final class FileSystemSync {
         }
     }
 
-    /** Asking the kernel costs a third as much as {@code syncfs}, so a low figure stays valid for a moment. */
+    /**
+     * Returns true if the kernel has too many dirty pages. Asking costs a third as much as {@code syncfs}, so a
+     * negative result is cached briefly.
+     */
     private boolean isMuchUnsynced(Kernel kernel) throws IOException {
         long nowNanos = clock.getAsLong();
         if (nowNanos - cleanUntilNanos >= 0) {
@@ -164,7 +179,7 @@ final class FileSystemSync {
         usualSinglyNanos = average(usualSinglyNanos, nanos);
     }
 
-    /** Limits each sample, so that one stall of the disk does not decide. */
+    /** Returns the updated moving average. Each sample is capped, so that one stall of the disk does not dominate. */
     private long average(long usual, long nanos) {
         return usual + (Math.clamp(nanos, 0, SLOWER_TIMES * slowNanos()) - usual) / 8;
     }

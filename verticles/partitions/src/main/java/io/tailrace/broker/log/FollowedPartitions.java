@@ -6,8 +6,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The partitions that a shard copies from one leader: those with a position to send, now or after a sync or pause. It also counts the
- * others, which have sent their position and wait for a response.
+ * The partitions that a shard copies from one leader. It holds those whose fetch position is still to be sent, now or
+ * after a sync or pause. It only counts the others, which have sent their position and wait for a response.
  */
 final class FollowedPartitions {
 

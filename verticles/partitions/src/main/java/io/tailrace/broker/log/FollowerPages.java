@@ -7,7 +7,7 @@ import io.tailrace.log.PartitionLog;
 import java.nio.channels.FileChannel;
 
 /**
- * Releases the page cache behind the end of followers' logs. No client reads those records here, so they would only
+ * Evicts the older records of follower logs from the page cache. No client reads those records here, so they would only
  * displace the records of leaders. The newest {@value #KEPT_BYTES} bytes stay, for consumers after a change of leader.
  * Confined to the shard's thread.
  */
@@ -24,7 +24,10 @@ final class FollowerPages {
     /** A follower releases pages each time it has copied this much. */
     static final int STEP_BYTES = 2 << 20;
 
-    /** Ranges overlap, because the kernel keeps pages that are not written yet, and large pages that a range covers only in part. */
+    /**
+     * The overlap between successive released ranges. It is needed because the kernel keeps pages that are not written
+     * yet, and large pages that a range covers only in part.
+     */
     private static final int OVERLAP_BYTES = 2 * STEP_BYTES;
 
     private final Cache cache;
@@ -55,7 +58,10 @@ final class FollowerPages {
         }
     }
 
-    /** The end of an earlier segment stays in the cache, until the kernel needs the memory. */
+    /**
+     * Releases the pages of the recently copied records, except the newest ones. Only the last batch's segment is
+     * handled; the end of an earlier segment stays cached until the kernel needs the memory.
+     */
     private void releaseBefore(LogSlice lastBatch, long copiedBytes) {
         if (lastBatch instanceof LogSlice.OfFile it && it.position() > KEPT_BYTES) {
             long end = it.position() - KEPT_BYTES;

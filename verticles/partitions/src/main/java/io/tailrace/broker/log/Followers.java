@@ -50,8 +50,8 @@ final class Followers {
     private final Map<Integer, FollowedPartitions> byLeader = new HashMap<>();
 
     /**
-     * The last logged reason for each partition that cannot copy. Only changes are logged, because it retries five
-     * times a second.
+     * The last logged reason for each partition that cannot copy. Only changes are logged, because a partition retries
+     * five times a second.
      */
     private final Map<PartitionKey, String> refusals = new HashMap<>();
 
@@ -229,7 +229,10 @@ final class Followers {
         }
     }
 
-    /** A sync covers all earlier writes, so the fetch that reports one adds at most one response to a full window. */
+    /**
+     * Returns true if the fetcher may send its next fetch. A fetch that reports a sync is allowed even if the window of
+     * unsynced data is full: the sync covers all earlier writes, so the window is exceeded by one response at most.
+     */
     private boolean mayFetch(Waiting turn, FollowedPartitions copies, long nowMs) {
         return (turn.pipelined && window.hasRoom())
                 || copies.unsent().stream().noneMatch(Followers::isBusy)
@@ -259,7 +262,7 @@ final class Followers {
         int place = 0;
         for (HostedPartition partition : unsent) {
             if (!partition.log().hasRoomForCopies(nowMs)) {
-                // Send no position, because the leader would then wait for this replica.
+                // The disk is too full. Send no fetch position, or the leader would wait for this replica.
                 retryAtMs = Math.min(retryAtMs, nowMs + Housekeeping.CLEAN_UP_MS);
                 continue;
             }

@@ -32,7 +32,7 @@ final class GroupCommit {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupCommit.class);
 
-    /** If syncs take longer on average, the shard's thread never runs them, because it would delay reads. */
+    /** The highest average sync time at which the shard syncs on its own thread. Slower syncs would delay its reads. */
     private static final long MAX_IN_PLACE_NANOS = 1_000_000;
 
     private final TouchedPartitions touched;
@@ -61,7 +61,10 @@ final class GroupCommit {
     private boolean syncing;
     private boolean tidying;
 
-    /** A moving average of the sync time. Only the syncing thread writes it; the hand-over orders successive syncs. */
+    /**
+     * A moving average of the sync time. Only the syncing thread writes it, and syncs never overlap, so it needs no
+     * lock.
+     */
     private long averageNanos;
 
     /** The end of the last sync, by {@link System#nanoTime}. */
@@ -191,8 +194,8 @@ final class GroupCommit {
     }
 
     /**
-     * Returns false if syncs follow each other closely. Accepting requests meanwhile then gains more than the thread
-     * hop costs.
+     * Returns true if syncs are fast and do not follow each other closely. When they do, accepting requests during a
+     * sync gains more than the switch to another thread costs.
      */
     private boolean isDiskQuickAndIdle() {
         return averageNanos < MAX_IN_PLACE_NANOS && System.nanoTime() - endedNanos > averageNanos;

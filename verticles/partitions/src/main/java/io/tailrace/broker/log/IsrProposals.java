@@ -17,14 +17,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the ISR changes of a shard's leaders to the controller, in one request per turn. Each machine gets a response
- * to its proposal, which is an error if the controller is unreachable. The machines retry by themselves.
+ * Sends the ISR changes of a shard's leaders to the controller, in one request per turn. Each leader's state machine
+ * gets a response to its proposal, which is an error if the controller is unreachable. The state machines retry by
+ * themselves.
  */
 final class IsrProposals {
 
     private static final Logger LOG = LoggerFactory.getLogger(IsrProposals.class);
 
-    /** After this time a proposal fails, and its machine sends it again. */
+    /** After this time a proposal fails, and the leader's state machine sends it again. */
     private static final long TIMEOUT_MS = 5_000;
 
     /** @param removals the reason for each follower that the proposal removes, by node id */
@@ -61,7 +62,7 @@ final class IsrProposals {
      *
      * @param leaders receive the responses
      * @param brokerEpoch this node's broker epoch
-     * @param afterAnswer runs on the shard's thread after the machines have got their responses
+     * @param afterAnswer runs on the shard's thread after the leaders' state machines have got their responses
      */
     void flush(LeaderHost leaders, long brokerEpoch, Runnable afterAnswer) {
         if (proposals.isEmpty()) {
@@ -90,7 +91,7 @@ final class IsrProposals {
                 }));
     }
 
-    /** Logs one line for each follower, which may have left thousands of partitions at once. */
+    /** Logs the ISR removals with one line per follower, because a follower may leave thousands of ISRs at once. */
     private static void warnOfRemovals(List<Proposal> accepted) {
         Map<Integer, List<Proposal>> byFollower = new TreeMap<>();
         for (Proposal proposal : accepted) {

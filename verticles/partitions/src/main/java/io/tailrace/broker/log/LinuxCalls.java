@@ -32,7 +32,7 @@ final class LinuxCalls implements FileSystemSync.Kernel {
     private static final int POSIX_FADV_WILLNEED = 3;
     private static final int POSIX_FADV_DONTNEED = 4;
 
-    /** The line "Dirty:" is in this part of {@code /proc/meminfo}. */
+    /** How much of {@code /proc/meminfo} is read. The "Dirty:" line is within this prefix. */
     private static final int MEMINFO_BYTES = 1024;
 
     private final MethodHandle descriptor;
@@ -41,7 +41,7 @@ final class LinuxCalls implements FileSystemSync.Kernel {
     private final MethodHandle advise;
     private final FileChannel meminfo;
 
-    /** Linking takes a moment, so the first use starts it on another thread. */
+    /** Holds the linked calls. Linking takes a moment, so the first use starts it on another thread. */
     private static final class Linked {
         static final CompletableFuture<Optional<LinuxCalls>> CALLS = CompletableFuture.supplyAsync(LinuxCalls::link);
     }
@@ -93,7 +93,10 @@ final class LinuxCalls implements FileSystemSync.Kernel {
                 && reportsErrors(System.getProperty("os.name"), System.getProperty("os.version"));
     }
 
-    /** Before Linux 5.17, {@code syncfs} can return success although the file system failed to commit. */
+    /**
+     * Returns true if {@code syncfs} reports errors reliably. Before Linux 5.17, it can return success although the
+     * file system failed to commit.
+     */
     static boolean reportsErrors(String system, String version) {
         String[] parts = version.split("\\D", -1);
         return system.equals("Linux")

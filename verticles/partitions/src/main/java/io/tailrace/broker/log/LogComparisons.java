@@ -54,13 +54,18 @@ final class LogComparisons {
     /** After this time a node leads without the response of an active replica. Earlier releases never respond. */
     private static final long MAX_WAIT_MS = 20_000;
 
-    /** The event bus may not know a node that has just started. If it still does not after this time, the node is gone. */
+    /**
+     * How long to retry a node that has no handler on the event bus. It may have just started; after this time it
+     * counts as gone.
+     */
     private static final long MAX_UNSERVED_MS = 500;
 
     private static final long REQUEST_TIMEOUT_MS = 5_000;
     private static final long RETRY_MS = 50;
 
-    /** Bounds one round, because a follower may have to recover each log. */
+    /**
+     * The most partitions in one round of comparisons. It is limited because a follower may have to recover each log.
+     */
     private static final int MAX_PARTITIONS = 500;
 
     private static final Comparator<Map.Entry<Integer, CompareLogs.Result>> BY_LENGTH = Map.Entry.comparingByValue(
@@ -75,7 +80,10 @@ final class LogComparisons {
         /** The responses of the current round, by node. */
         final Map<Integer, CompareLogs.Result> results = new TreeMap<>();
 
-        /** The controller may still accept this change, so the node must not lead. */
+        /**
+         * The ISR change that adds the successor, or null. While it is set, the controller may still accept it, so this
+         * node must not lead.
+         */
         @Nullable
         IsrChange proposal;
 
@@ -167,8 +175,7 @@ final class LogComparisons {
 
     private void runRound() {
         List<Election> round = elections.values().stream().limit(MAX_PARTITIONS).toList();
-        round.forEach(
-                election -> elections.put(election.partition, elections.remove(election.partition))); // take turns
+        round.forEach(election -> elections.put(election.partition, elections.remove(election.partition))); // requeue
         compare(round)
                 .compose(compared -> propose(round))
                 .compose(proposed -> leaveIsr(round))
@@ -206,7 +213,7 @@ final class LogComparisons {
         List<Future<?>> responses = new ArrayList<>();
         byNode.forEach((node, parts) -> responses.add(ask(node, parts)));
         return Future.all(responses).onSuccess(all -> {
-            // A response is valid only for the image that it was requested with.
+            // Ignore the responses for elections whose replica set has changed since the request.
             compared.entrySet()
                     .removeIf(it -> !isCurrent(it.getKey()) || !it.getValue().equals(it.getKey().replicas));
             if (!compared.isEmpty()) {
@@ -216,7 +223,10 @@ final class LogComparisons {
         });
     }
 
-    /** Returns null if the log is offline. The attempt to lead then fails, and reports that. */
+    /**
+     * Describes this node's log for the comparison. Returns null if the log is offline; the attempt to lead then fails
+     * and reports that.
+     */
     private static CompareLogs.@Nullable Part describe(Election election) {
         PartitionLog log = election.partition.log();
         try {
@@ -232,7 +242,7 @@ final class LogComparisons {
         }
     }
 
-    /** Never fails. */
+    /** Asks one node to compare its logs, and records the results. The future never fails. */
     private Future<?> ask(int node, Map<Election, CompareLogs.Part> parts) {
         return channel.ask(node, new CompareLogs(List.copyOf(parts.values())), REQUEST_TIMEOUT_MS)
                 .transform(reply -> {
@@ -295,7 +305,10 @@ final class LogComparisons {
         return new IsrMember(node, replicas.brokerEpochs().getOrDefault(node, -1L));
     }
 
-    /** Sends each proposal until the image shows its result, or the successor is no longer eligible. */
+    /**
+     * Asks the controller to add the successors to the ISRs. Each round repeats a proposal until the cluster image
+     * shows its result, or the successor is no longer eligible.
+     */
     private Future<?> propose(List<Election> round) {
         List<Election> proposing = round.stream()
                 .filter(it -> isCurrent(it) && it.proposal != null)
@@ -315,7 +328,10 @@ final class LogComparisons {
         });
     }
 
-    /** The controller then elects the successor. The image shows the result, and the next round repeats a lost request. */
+    /**
+     * Removes this node from each ISR that now contains a successor, so that the controller elects the successor. If
+     * the request is lost, the next round repeats it.
+     */
     private Future<?> leaveIsr(List<Election> round) {
         List<FailedReplica> replaced = round.stream()
                 .filter(it -> isCurrent(it) && it.replicas.inSyncReplicas().size() > 1)
@@ -327,7 +343,7 @@ final class LogComparisons {
                 : submit(new ReportFailedReplicas(nodeId, brokerEpoch(), replaced));
     }
 
-    /** Completes on the shard's thread. */
+    /** Sends a request to the controller. The future completes on the shard's thread. */
     private Future<ControllerReply> submit(ControllerRequest request) {
         Promise<ControllerReply> reply = ((ContextInternal) vertx.getOrCreateContext()).promise();
         ports.controller().submit(request, REQUEST_TIMEOUT_MS).onComplete(reply);

@@ -7,12 +7,12 @@ package io.tailrace.broker.log;
  */
 public final class LogMemoryShare {
 
-    /** The heap of a loaded log with one segment and one producer. */
+    /** The heap bytes used by a loaded log with one segment and one producer. */
     private static final int LOG_BYTES = 3_500;
 
     private static final int MIN_LOGS = 500;
 
-    /** The heap of one producer's state in a log. */
+    /** The heap bytes used by one producer's state in a log. */
     static final int PRODUCER_BYTES = 350;
 
     private static final int MIN_PRODUCERS = 2_000;
@@ -28,7 +28,10 @@ public final class LogMemoryShare {
         return Math.clamp(heapBytes / 2 / LOG_BYTES / shards, MIN_LOGS, Integer.MAX_VALUE);
     }
 
-    /** Returns how many producers a shard with room for {@code logs} remembers: they may take a quarter as much, an eighth of the heap. */
+    /**
+     * Returns how many producers a shard remembers if it keeps {@code logs} logs in memory. Producers may use a quarter
+     * as much memory as the logs, which is an eighth of the heap.
+     */
     static int producersOfShard(int logs) {
         return Math.clamp((long) logs * LOG_BYTES / 4 / PRODUCER_BYTES, MIN_PRODUCERS, Integer.MAX_VALUE);
     }

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 final class MirroredLogs {
     private static final Logger LOG = LoggerFactory.getLogger(MirroredLogs.class);
 
-    /** Every client retries this error. */
+    /** The result of a client's write to a mirrored topic. The error code is one that every client retries. */
     private static final Append.Result READ_ONLY = Append.Result.refused(
             Errors.NOT_ENOUGH_REPLICAS,
             "The topic is a mirror of another cluster. It accepts writes after tailrace mirror switch.");
@@ -38,15 +38,18 @@ final class MirroredLogs {
             Errors.NOT_ENOUGH_REPLICAS,
             "The topic is being restored from a backup. It accepts writes when the restore is complete.");
 
-    /** The log would let these batches use the space that followers of other partitions need. */
+    /**
+     * The result of the mirror's write when the disk is nearly full. The log would accept these batches like a
+     * follower's, and use up the space reserved for the followers of other partitions.
+     */
     private static final Append.Result NO_ROOM =
             Append.Result.refused(Errors.KAFKA_STORAGE_ERROR, "less than log.dir.min.free.bytes is free");
 
     private MirroredLogs() {}
 
     /**
-     * Checks an append of the mirror, or to a mirrored partition. Returns its result if it must not reach the log, or
-     * else null.
+     * Checks an append that comes from the mirror or goes to a mirrored partition. Returns its result if it must not
+     * reach the log, or else null.
      */
     static Append.@Nullable Result keepsOut(HostedPartition partition, Append request, Append.Part part, long nowMs) {
         if (request.origin() == Append.Origin.MIRROR) {
@@ -55,7 +58,8 @@ final class MirroredLogs {
             }
             return partition.log().hasRoomForProducers(nowMs) ? null : NO_ROOM;
         }
-        // A transaction of this cluster has no records here, and must be able to end.
+        // Acknowledge transaction markers without writing them. A local transaction has no records here, but must be
+        // able to end.
         RecordBatchView batch = new RecordBatchView().over(part.records());
         boolean isMarker = request.origin() == Append.Origin.COORDINATOR && batch.next() && batch.isControl();
         if (isMarker) {
@@ -65,8 +69,8 @@ final class MirroredLogs {
     }
 
     /**
-     * Returns the end of an epoch for a fetch. A replica that is ahead by an epoch must truncate, not discard its whole
-     * log.
+     * Returns the end of the fetcher's last epoch. A replica that knows a newer epoch than this log is told to
+     * truncate, not to discard its whole log.
      */
     static EpochEnd endForFetch(HostedPartition partition, Read.Part part) {
         PartitionLog log = partition.log();
@@ -154,7 +158,10 @@ final class MirroredLogs {
         }
     }
 
-    /** Truncates as a follower does (KIP-279). The mirror asks for it only if the log is empty or the operator has agreed. */
+    /**
+     * Truncates the log to where it diverges from the source, as a follower does (KIP-279). The mirror requests this
+     * only if the log is empty or the operator has agreed.
+     */
     private static void truncate(PartitionLog log, EpochEnd source) {
         EpochEnd ours = log.epochEnd(source.epoch());
         long offset = ours.isDefined() ? Math.min(ours.endOffset(), source.endOffset()) : source.endOffset();

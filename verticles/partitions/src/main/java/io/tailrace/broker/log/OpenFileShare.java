@@ -12,7 +12,10 @@ import java.lang.management.ManagementFactory;
  */
 public final class OpenFileShare {
 
-    /** Beyond this number, the kernel's memory for open files costs more than reopening them. */
+    /**
+     * The upper limit of open files per shard. Beyond it, the kernel's memory for open files costs more than reopening
+     * them.
+     */
     private static final int MAX_FILES = 8_192;
 
     private OpenFileShare() {}

@@ -20,12 +20,12 @@ public final class OverloadMonitor {
 
     static final long INTERVAL_MS = 10_000;
 
-    /** The cause may change with each interval, but the log repeats the warning only this often. */
+    /** The minimum time between two overload warnings in the log, even if the cause changes. */
     private static final long WARNING_INTERVAL_MS = 60_000;
 
     private static final double BUSY_CPU = 0.9;
 
-    /** The share of the waiting time that makes one replica the cause. */
+    /** A replica is named as the cause if it accounts for at least this share of the producers' waiting time. */
     private static final double DOMINANT = 0.85;
 
     public enum Cause {
@@ -80,7 +80,7 @@ public final class OverloadMonitor {
         long elapsedMs = nowMs - intervalStartMs;
         if (!isSamplingCpu && !delayMsByReplica.isEmpty()) {
             isSamplingCpu = true;
-            double unused = cpuLoad.getAsDouble(); // starts the sample, which a node below its limit never needs
+            double unused = cpuLoad.getAsDouble(); // starts the CPU measurement, only once producers wait
             return;
         }
         if (elapsedMs < INTERVAL_MS) {
@@ -118,8 +118,8 @@ public final class OverloadMonitor {
                 .filter(entry -> entry.getValue() >= DOMINANT * delayMs)
                 .map(Map.Entry::getKey)
                 .findAny();
-        // Among equal nodes, the marginally slowest one collects the whole backlog. All replicas write the same
-        // records, so a busy disk here means busy disks there.
+        // Blame the disks if the local one is busy, even if one follower causes most of the waiting. Among equal nodes
+        // the marginally slowest one collects the whole backlog, and all replicas write the same records.
         if (2 * syncNanos / 1_000_000 >= elapsedMs || slowest.equals(Optional.of(LogMetrics.LOCAL_DISK))) {
             return new Overload(Cause.DISK, "the disks write no faster");
         }

@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread on which a shard's cold reads wait for the disk. Reads take turns in small steps, so a sync queues behind
- * one step at most, and a short read does not wait for a long one.
+ * The thread that loads records into the page cache for a shard's reads, so that the shard never waits for the disk.
+ * Reads take turns in small steps, so a sync queues behind one step at most, and a short read does not wait for a long
+ * one.
  *
  * <p>While the node has syncs to do, the thread pauses after each step that had to wait ({@link SyncPriority}).
  */
@@ -28,7 +29,7 @@ final class PageLoader {
     private final ScheduledExecutorService thread;
     private final SyncPriority priority;
 
-    /** Confined to the loader's thread. */
+    /** The end of the current pause. Confined to the loader's thread. */
     private long pauseEndNanos = System.nanoTime();
 
     PageLoader(int shard, SyncPriority priority) {
@@ -36,7 +37,10 @@ final class PageLoader {
         this.thread = Workers.scheduled("tailrace-read-" + shard);
     }
 
-    /** Loads and releases the pages. The future never fails, and completes on the loader's thread. */
+    /**
+     * Reads the file ranges into the page cache, and releases each {@link Prefetch} when it is done. The future never
+     * fails, and completes on the loader's thread.
+     */
     Future<Void> load(List<Prefetch> pages) {
         Promise<Void> loaded = Promise.promise();
         ArrayDeque<Prefetch> remaining = new ArrayDeque<>(pages);
@@ -73,7 +77,8 @@ final class PageLoader {
                 }
             }
         } catch (RuntimeException e) {
-            LOG.warn("cannot load pages for a read", e); // the read itself meets the error, and takes the log offline
+            // The actual read will hit the same error and take the log offline.
+            LOG.warn("cannot load pages for a read", e);
         }
     }
 

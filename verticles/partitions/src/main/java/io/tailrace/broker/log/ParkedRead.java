@@ -14,13 +14,13 @@ final class ParkedRead extends DeadlineWheel.Deadline {
     private final Read request;
     private final @Nullable HostedPartition[] partitions;
 
-    /** Null unless a follower reads in a fetch session. */
+    /** The fetch session of the reading follower. Null for other readers. */
     private final @Nullable FollowerSession<ParkedReads.Kept> session;
 
     /** The wait list of each partition. */
     private final WaitList[] lists;
 
-    /** The index in each wait list; maintained by {@link WaitList}. */
+    /** This read's index in each wait list; maintained by {@link WaitList}. */
     private final int[] places;
 
     /**

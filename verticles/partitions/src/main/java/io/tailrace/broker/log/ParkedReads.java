@@ -29,7 +29,10 @@ final class ParkedReads {
     private final ColdReads reader;
     private final boolean followersServe;
 
-    /** A position that a follower sent earlier in its session, and that now needs a response. */
+    /**
+     * A fetch position that a follower sent earlier in its session and that the leader has kept. It now needs a
+     * response.
+     */
     record Kept(HostedPartition partition, Read.Part part) {}
 
     /** The parked reads by their gate, through which other shards can release them. */
@@ -39,7 +42,8 @@ final class ParkedReads {
     private final Map<FollowerSession<Kept>, ParkedRead> bySession = new HashMap<>();
 
     /**
-     * The reads in sessions that are answered at the end of the turn, because the turn may add more records for them.
+     * The fetch-session reads that have new data. They are answered at the end of the turn, because the turn may add
+     * more records.
      */
     private final Set<ParkedRead> due = new LinkedHashSet<>();
 
@@ -58,8 +62,8 @@ final class ParkedReads {
     }
 
     /**
-     * Queues a response for a follower's kept position. It is sent with the session's waiting read, or with the next
-     * one.
+     * Queues a response for a fetch position that a follower sent earlier in its session. It is sent with the session's
+     * waiting read, or with the next one.
      */
     void onNews(HostedPartition partition, LeaderEffect.Answer<?> answer) {
         FollowerSession<Kept> session = sessions.of(answer.followerId());
@@ -145,14 +149,15 @@ final class ParkedReads {
             Read request = parked.request();
             boolean sees =
                     switch (request.isolation()) {
-                        case LOG_END -> followersServe; // otherwise the response after the write was enough
+                        // Followers need the new high watermark only if they serve consumers.
+                        case LOG_END -> followersServe;
                         case READ_UNCOMMITTED -> true;
                         case READ_COMMITTED -> stableMoved;
                     };
             if (sees && request.isolation() == Isolation.LOG_END) {
                 answerFollower(parked);
             } else if (sees && request.gate().add(bytes)) {
-                complete(parked); // a read that was already visited takes its place
+                complete(parked); // an already visited read moves into this index
             }
         }
     }

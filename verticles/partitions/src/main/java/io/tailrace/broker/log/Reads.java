@@ -16,11 +16,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Handles the fetch requests of a shard.
  *
- * <p>A fetch is first checked without reading records. Usually the consumer is at the end of every partition, and the fetch is
- * parked at the cost of one list entry per partition. Reading starts when enough bytes are available or the wait is over.
+ * <p>A fetch is first checked without reading records. Usually the consumer is at the end of every partition, and the
+ * fetch is parked at the cost of one list entry per partition. Reading starts when enough bytes are available or the
+ * wait is over.
  *
- * <p>A follower in a session sends only some positions; kept positions with new data count as sent again. If the follower has the
- * whole log, the partition keeps its position and is left out of this read.
+ * <p>A follower in a fetch session sends only the positions that changed. The leader keeps the others, and treats one
+ * as sent again when it has new data. If the follower has the whole log, the partition keeps its position and is left
+ * out of this read.
  */
 final class Reads {
 
@@ -121,7 +123,10 @@ final class Reads {
         }
     }
 
-    /** A follower's fetch creates the log, because the leader must track its position. A consumer's does not. */
+    /**
+     * Returns the partition to read. A follower's fetch creates a missing log, because the leader must track the
+     * follower's position. A consumer's fetch does not.
+     */
     private static @Nullable HostedPartition find(
             HostedPartitions partitions, Read request, Read.Part part, long nowMs) {
         return request.follower() == null
@@ -129,7 +134,7 @@ final class Reads {
                 : partitions.findOrCreate(part.partition(), nowMs);
     }
 
-    /** Passes a follower's written and synced offsets to the leader's machine. */
+    /** Passes a follower's written and synced offsets to the leader's state machine. */
     private void onFollowerFetch(
             Read.Follower follower,
             @Nullable FollowerSession<ParkedReads.Kept> session,

@@ -4,14 +4,14 @@ package io.tailrace.broker.log;
 /**
  * Estimates which records of a shard are still in the page cache: those of the current and the previous generation. A
  * generation ends after {@value #GENERATION_BYTES} bytes or {@value #GENERATION_MS} ms. Java cannot ask the kernel
- * without blocking, and a wrong "cold" costs only a hop to another thread.
+ * without blocking, and wrongly assuming that records are not cached costs only a switch to another thread.
  */
 final class RecentWrites {
 
     static final int GENERATION_BYTES = 64 << 20;
     static final int GENERATION_MS = 60_000;
 
-    /** The first offsets that one partition wrote in its last two generations. */
+    /** The first offset that one partition wrote in each of its last two generations. */
     static final class Tail {
         private long generation = -2;
         private long startOffset;

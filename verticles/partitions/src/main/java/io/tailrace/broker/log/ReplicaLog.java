@@ -5,7 +5,7 @@ import io.tailrace.cluster.replication.FollowerLog;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.epoch.EpochEnd;
 
-/** Adapts a log to the interface that a follower's machine reads. */
+/** Adapts a log to the interface that a follower's state machine reads. */
 record ReplicaLog(PartitionLog log) implements FollowerLog {
 
     @Override

@@ -39,7 +39,10 @@ public final class ScrubVerticle extends VerticleBase {
     /** The bytes that are read between two pauses. */
     private static final long TURN_BYTES = 1 << 20;
 
-    /** The delay before damage is checked again. It exceeds the time of a truncation or a segment swap. */
+    /**
+     * The delay before a damaged log is checked a second time. It outlasts a truncation or a segment swap, which can
+     * look like damage.
+     */
     private static final long RECHECK_DELAY_MS = 1_000;
 
     /** @param home the log directory */
@@ -121,7 +124,11 @@ public final class ScrubVerticle extends VerticleBase {
         begin(found, Optional.empty());
     }
 
-    /** @param known the damage that the first check has found */
+    /**
+     * Starts checking one log.
+     *
+     * @param known the damage that the first check found, if this is the second check
+     */
     private void begin(Found found, Optional<Damage> known) {
         try {
             LogScrub begun = new LogScrub(disk, found.directory());

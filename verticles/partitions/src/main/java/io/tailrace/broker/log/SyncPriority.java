@@ -2,13 +2,17 @@
 package io.tailrace.broker.log;
 
 /**
- * Makes background reads yield to syncs. A volume with a rate limit otherwise has no credit left for them.
+ * Makes background reads pause while the node is syncing writes. On a volume with an I/O rate limit, the reads would
+ * otherwise use up the budget that the syncs need.
  *
  * @param metrics reports whether producers write to this node
  */
 public record SyncPriority(LogMetrics metrics) {
 
-    /** A faster step came from the page cache, or from a disk that is far from its limit. */
+    /**
+     * Only a read step that takes longer than this is followed by a pause. A faster step came from the page cache, or
+     * from a disk that is far from its limit.
+     */
     private static final long SLOW_STEP_NANOS = 1_000_000;
 
     /** The pause is the step's duration divided by this number. */

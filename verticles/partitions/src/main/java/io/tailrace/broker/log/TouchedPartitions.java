@@ -15,10 +15,16 @@ final class TouchedPartitions {
         this.recent = recent;
     }
 
-    /** Schedules the partition for the write and the sync of this turn. */
+    /**
+     * Marks the partition to be written and synced at the end of the shard's current turn (its pass over the waiting
+     * requests).
+     *
+     * @param bytes the size of the batches just appended, or 0 if the partition only needs a sync
+     */
     void add(HostedPartition partition, int bytes) {
         if (bytes > 0) {
-            recent.written(partition.tail(), partition.log().logEndOffset(), bytes); // the batches are only staged
+            // The log end excludes the new batches, which are only staged.
+            recent.written(partition.tail(), partition.log().logEndOffset(), bytes);
         }
         if (partition.touch(bytes)) {
             touched.add(partition);

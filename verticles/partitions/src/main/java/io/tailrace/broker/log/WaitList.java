@@ -24,7 +24,10 @@ final class WaitList {
         return reads[place];
     }
 
-    /** Adds part number {@code part} of a read; returns its place, which {@link ParkedRead#moved} corrects later. */
+    /**
+     * Adds a read that waits with its partition number {@code part}. Returns its index in this list;
+     * {@link ParkedRead#moved} is called if that changes.
+     */
     int add(ParkedRead read, int part) {
         if (size == reads.length) {
             reads = Arrays.copyOf(reads, Math.max(2, size * 2));

@@ -3,6 +3,9 @@
  * Hosts the partition logs, with one {@link io.tailrace.broker.log.PartitionLogVerticle} per shard. Start reading
  * there.
  *
+ * <p><b>Turns.</b> A shard works in turns: it handles the waiting requests, then writes their batches together and
+ * sends the replies.
+ *
  * <p><b>Threads.</b> A shard's state is confined to its thread. The exceptions are a {@code SyncTicket}, which the sync
  * thread runs, and the contents of replies. Classes are not thread-safe unless they say so.
  */

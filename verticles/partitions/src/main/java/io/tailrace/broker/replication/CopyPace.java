@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
  */
 final class CopyPace {
 
-    /** A piece of a move has the bytes that the rate allows in 10 ms. */
+    /** A moving replica is copied in small fetches ("pieces"), each with the bytes that the rate allows in 10 ms. */
     private static final int PIECES_PER_SECOND = 100;
 
     private static final long MIN_PIECE_BYTES = 128 << 10;
@@ -49,7 +49,7 @@ final class CopyPace {
         mending.rate(mendingBytesPerSecond, nowMs);
     }
 
-    @SuppressWarnings("ReferenceEquality") // images share unchanged objects
+    @SuppressWarnings("ReferenceEquality") // an unchanged part of the image is the same object
     void follow(ClusterImage newest, long nowMs) {
         image = newest;
         throttle.follow(newest, nowMs);
@@ -79,7 +79,10 @@ final class CopyPace {
         return pieceBytes;
     }
 
-    /** Returns the size limit of a response. It keeps the leader from giving a throttled partition more than its usual share. */
+    /**
+     * Returns the size limit of a response. If a partition is throttled, the limit is lowered so that the leader cannot
+     * raise the size limit per partition.
+     */
     int maxResponseBytes(List<FollowerTurn.Position> positions) {
         boolean isLimited = positions.stream().anyMatch(it -> it.mending() || isThrottled(it.partition()));
         long shares = (long) positions.size() * Read.Follower.MAX_PARTITION_BYTES;
@@ -100,7 +103,7 @@ final class CopyPace {
     /**
      * Charges the bytes of a response to the rates.
      *
-     * @param positions the positions of the fetch, which say if a log is copied again
+     * @param positions the positions of the fetch, which tell whether a log is being copied again after corruption
      */
     void passed(List<FollowerTurn.Position> positions, List<FollowerTurn.Answer> answers, long nowMs) {
         Set<PartitionKey> copiedAnew = positions.stream()

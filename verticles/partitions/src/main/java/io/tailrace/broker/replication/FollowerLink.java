@@ -19,7 +19,7 @@ final class FollowerLink implements ReplicaLink.Owner {
 
     private static final Logger LOG = LoggerFactory.getLogger(FollowerLink.class);
 
-    /** The server of fetches, and its context. */
+    /** The handlers of fetches and releases, and the context on which they run. */
     record Server(
             Context context,
             Function<ReplicaMessage.Fetch, Future<ReplicaTransport.Answer>> fetches,
@@ -82,7 +82,7 @@ final class FollowerLink implements ReplicaLink.Owner {
         keeper.gone(this);
     }
 
-    /** Thread-safe. */
+    /** Closes the connection. Thread-safe. */
     void close() {
         link.close();
     }

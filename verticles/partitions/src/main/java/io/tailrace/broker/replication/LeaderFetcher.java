@@ -34,7 +34,8 @@ final class LeaderFetcher {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderFetcher.class);
 
     /**
-     * Kafka's {@code replica.fetch.wait.max.ms}. A follower learns the high watermark this long after the last record.
+     * Kafka's {@code replica.fetch.wait.max.ms}. After the last record, a follower may wait this long to learn the
+     * final high watermark.
      */
     private static final int MAX_WAIT_MS = 500;
 
@@ -48,7 +49,8 @@ final class LeaderFetcher {
     private static final int QUIET_WAIT_MS = 10_000;
 
     /**
-     * Without a session each message lists all partitions, so an idle fetch waits at least 1 ms for this many of them.
+     * Scales the wait of an idle fetch: at least 1 ms for every this many partitions. Without a session each message
+     * lists all partitions, so large ones must be rare.
      */
     private static final int PARTITIONS_PER_MS = 4;
 
@@ -212,7 +214,7 @@ final class LeaderFetcher {
     private void fetch(List<FollowerTurn.Position> toAsk, List<FollowerTurn.Answer> heldBack, long retryAtMs) {
         state = State.WITH_LEADER;
         List<FollowerTurn.Position> positions = pieces.isUnderWay() ? toAsk : order.of(toAsk);
-        // After a nudge during the round, a shard may have positions that this fetch lacks.
+        // If the fetcher was woken during this round, a shard may have positions that this fetch lacks.
         long untilRetryMs = nudged ? 1 : Math.max(1, retryAtMs - System.currentTimeMillis());
         nudged = false;
         int waitMs = (int) Math.min(waitMs(positions), untilRetryMs);
@@ -261,7 +263,10 @@ final class LeaderFetcher {
         return Math.max(1, Math.min(maxWaitMs, ports.replicaLagMaxMs() / 4));
     }
 
-    /** Stays below the lag limit, so that this node notices a lost response while it is still in sync. */
+    /**
+     * Returns the leader's maximum wait for a fetch without positions. It stays below the lag limit, so that this node
+     * notices a lost response while it is still in sync.
+     */
     private long quietWaitMs() {
         return Metronome.untilNextMs(Math.max(1, Math.min(QUIET_WAIT_MS, ports.replicaLagMaxMs() / 2)));
     }

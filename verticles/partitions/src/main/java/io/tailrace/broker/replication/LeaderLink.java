@@ -22,10 +22,11 @@ import org.slf4j.LoggerFactory;
  * The connection to one leader. It is opened at the first fetch and carries one fetch at a time. A fetch that times out
  * closes the connection, so responses need no correlation id. One event loop uses it.
  *
- * <p><b>Slow is not dead.</b> The timeout measures silence, so every byte that arrives restarts it. Each timeout lengthens
- * the next one, because a leader that needs longer would otherwise never get a response through.
+ * <p>A slow leader is not treated as dead. The timeout measures silence, so every byte that arrives restarts it. Each
+ * timeout lengthens the next one, because a leader that needs longer would otherwise never get a response through.
  *
- * <p>On a slow link, responses shrink to about a second each. All partitions of the pair of nodes wait for each response.
+ * <p>On a slow link, responses shrink to about a second each. All partitions of the pair of nodes wait for each
+ * response.
  */
 final class LeaderLink {
 

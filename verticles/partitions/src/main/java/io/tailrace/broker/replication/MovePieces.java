@@ -12,12 +12,12 @@ import java.util.Map;
 /**
  * Copies the replicas that move here from one leader in small pieces, between the fetches of new records.
  *
- * <p>One fetch carries all partitions of a pair of nodes, and producers wait until its response is synced. So the position
- * of a moving replica waits here until a piece is due: a fetch with a small limit. After a piece, the other partitions
- * have the connection for as long as the piece took.
+ * <p>One fetch carries all partitions of a pair of nodes, and producers wait until its response is synced. So a moving
+ * replica is left out of most fetches, and is included only in a "piece": a fetch with a small size limit. After a
+ * piece, the other partitions have the connection for as long as the piece took.
  *
- * <p>Pieces grow until they copy at least twice as fast as producers write to the moving partitions. On a busy node a fetch
- * takes long, so pieces of a fixed size would never catch up.
+ * <p>Pieces grow until they copy at least twice as fast as producers write to the moving partitions. On a busy node a
+ * fetch takes long, so pieces of a fixed size would never catch up.
  *
  * <p>A replica that has reached the leader's high watermark never waits, because acknowledgements already depend on it.
  */
@@ -42,10 +42,10 @@ final class MovePieces {
     private long beganAtMs;
     private long pauseEndMs;
 
-    /** The size of the last response without a piece. */
+    /** The size of the last response that carried no moving replicas. */
     private int otherBytes;
 
-    /** The size that a piece needs to gain on the producers. */
+    /** The piece size that is needed to copy faster than the producers write. */
     private long gainingBytes;
 
     MovePieces(CopyPace pace) {
@@ -83,7 +83,10 @@ final class MovePieces {
                 && (last == null || position.position().fetchOffset() < last.highWatermark);
     }
 
-    /** Returns true if the last selection begins with moving replicas. The leader fills a response from the front. */
+    /**
+     * Returns true if the last {@link #select} chose a piece, whose moving replicas must stay first in the fetch. The
+     * leader fills a response from the front.
+     */
     boolean isUnderWay() {
         return isUnderWay;
     }
@@ -96,7 +99,7 @@ final class MovePieces {
                 ReplicaServerVerticle.MAX_BYTES, Math.max(Math.max(pace.pieceBytes(), gainingBytes), otherBytes));
     }
 
-    /** Returns the time of the next selection, or {@code Long.MAX_VALUE} if no position waits. */
+    /** Returns the time at which the next piece is due, or {@code Long.MAX_VALUE} if no moving replica waits. */
     long dueAtMs(long nowMs) {
         if (waiting.isEmpty()) {
             return Long.MAX_VALUE;
@@ -125,7 +128,10 @@ final class MovePieces {
         }
     }
 
-    /** Compares the offsets that the previous piece copied with those that producers have written since. */
+    /**
+     * Adjusts the piece size, by comparing the offsets that the previous piece copied with those that producers have
+     * written since.
+     */
     private void resize(List<FollowerTurn.Answer> answers) {
         long copied = 0;
         long produced = 0;

@@ -50,7 +50,10 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaLink.class);
 
-    /** Only the producer's limit bounds a batch. Memory is allocated as the bytes arrive. */
+    /**
+     * Frames are practically unlimited, because only the producer's limit bounds a batch. Memory is allocated as the
+     * bytes arrive.
+     */
     private static final int MAX_FRAME_BYTES = Integer.MAX_VALUE - Integer.BYTES;
 
     private static final int READ_BYTES = 256 * 1024;
@@ -144,7 +147,10 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
         owner.take(message, frame);
     }
 
-    /** One fetch at a time bounds the output. With this event, later handlers would flush through the idle TLS handler twice for each write. */
+    /**
+     * Swallows this event, because later handlers would flush through the idle TLS handler twice for each write. No
+     * flow control is needed, since only one fetch is in flight.
+     */
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext channel) {}
 
@@ -178,7 +184,7 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
         close();
     }
 
-    /** Thread-safe. */
+    /** Sends a message without records. Thread-safe. */
     void send(ReplicaMessage message) {
         send(head(message), List.of(), () -> {});
     }
@@ -236,7 +242,7 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
         return head.writerIndex(Integer.BYTES + headBytes);
     }
 
-    /** Thread-safe. */
+    /** Closes the connection. Thread-safe. */
     void close() {
         vertxHandler.executor().execute(() -> {
             closed = true;

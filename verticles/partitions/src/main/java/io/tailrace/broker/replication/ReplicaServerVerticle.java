@@ -124,8 +124,9 @@ public final class ReplicaServerVerticle extends VerticleBase {
     }
 
     /**
-     * Lets a few busy partitions fill the response, which is all that the follower gets in one round trip. A throttle keeps the
-     * small limit, because it pauses for as long as the last response took at its rate.
+     * Returns the size limit for each partition of a fetch. A few busy partitions may fill the whole response, since
+     * the follower gets only one per round trip. Under a throttle the limit stays small, because a larger response
+     * causes a longer pause.
      */
     private int maxPartitionBytes(ReplicaMessage.Fetch fetch) {
         int share = Math.min(fetch.maxBytes(), MAX_BYTES)
@@ -141,7 +142,10 @@ public final class ReplicaServerVerticle extends VerticleBase {
         });
     }
 
-    /** Returns a flag for each part, or an empty array in the usual case that none is throttled. */
+    /**
+     * Returns for each partition of the fetch whether it is throttled, or an empty array in the usual case that none
+     * is.
+     */
     private boolean[] throttled(ReplicaMessage.Fetch fetch, ClusterImage image) {
         boolean[] throttled = NOT_THROTTLED;
         for (int i = 0; throttle.isLimited() && i < fetch.parts().size(); i++) {

@@ -34,7 +34,7 @@ final class TlsRecords {
     /** Ciphertext is flushed in pieces of this size, while it is still in the cache. */
     private static final int PIECE_BYTES = 128 * 1024;
 
-    /** A record of TLS 1.3 adds 38 bytes in the JVM. */
+    /** An upper bound of the bytes that encryption adds to a record. TLS 1.3 in the JVM adds 38. */
     private static final int OVERHEAD_BYTES = 64;
 
     private final SSLEngine engine;

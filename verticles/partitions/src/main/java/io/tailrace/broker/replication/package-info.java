@@ -2,8 +2,8 @@
 /**
  * Replication between nodes. {@link io.tailrace.broker.replication.ReplicaFetcherVerticle} fetches from the leaders of
  * the partitions that this node follows, and {@link io.tailrace.broker.replication.ReplicaServerVerticle} serves its
- * followers. The machines on the log shards decide what is copied and committed. {@link
- * io.tailrace.broker.replication.ReplicaTransport} carries the messages.
+ * followers. The state machines on the log shards decide what is copied and committed.
+ * {@link io.tailrace.broker.replication.ReplicaTransport} carries the messages.
  *
  * <p>Each object is confined to the context that created it.
  */
