@@ -29,8 +29,8 @@ final class CheckpointWriter {
     private final Map<TopicPartition, PartitionLog> logs;
     private final CheckpointTiers tiers = new CheckpointTiers();
     private final List<PartitionLog> notedBefore = new ArrayList<>(0);
-    // Deleted partitions that no checkpoint on disk reflects yet, and those of them that the checkpoint in the ticket
-    // reflects.
+    // Deleted partitions that no checkpoint on disk reflects yet. The second set is the subset that the checkpoint
+    // being written reflects.
     private final Set<TopicPartition> deleted = new LinkedHashSet<>();
     private final Set<TopicPartition> deletedInTicket = new LinkedHashSet<>();
 
@@ -174,7 +174,7 @@ final class CheckpointWriter {
         notedBefore.forEach(log -> log.state().syncs().truncationNoted());
         notedBefore.clear();
         deletedInTicket.clear();
-        state.movedStarts().clear(); // do not wait for space: deleting records frees it
+        state.movedStarts().clear(); // stop waiting for the new log starts to be stored: deleting records frees space
         startsInTicket.clear();
     }
 

@@ -12,10 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One chunk of a log that is moving to another log directory. The shard passes it to a thread that may block, which
- * calls {@link #copy}. The ticket returns through {@link LogMoves#copied}, even after a failure.
- */
+/** Called after a sync ticket has completed, whether or not it wrote a checkpoint. */
 public final class CopyTicket {
 
     /** An end position that means the end of the file. */

@@ -64,7 +64,7 @@ final class FutureLogs {
                 }
             }
         } catch (StorageException offline) {
-            return; // the next use of that directory reports it
+            return; // the failure is reported when that directory is next used
         }
         for (Copy copy : complete) {
             Path path = copy.logDir().resolve(copy.name());

@@ -11,16 +11,16 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * Decides from its files when an unloaded log is worth loading for retention.
+ * Decides from the files of an unloaded log when to load it, so that retention can delete its segments.
  *
- * <p>Retention follows the timestamps of the records. Until a log has been loaded once, only a lower bound of them is known, so
- * it may be loaded early but never late.
+ * <p>Retention follows the timestamps of the records. Until a log has been loaded once, only a lower bound of them is
+ * known, so it may be loaded early but never late.
  */
 final class IdleRetention {
 
     private IdleRetention() {}
 
-    /** The timestamp of a log that was never loaded. */
+    /** Stands for the first segment's timestamp if the log was never loaded. */
     static final long UNKNOWN = Long.MIN_VALUE;
 
     private static final int TIME_INDEX_ENTRY_BYTES = 12;

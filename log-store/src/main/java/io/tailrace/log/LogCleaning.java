@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LogCleaning {
 
-    /** An idle log is checked this often, because time alone can make a pass due. */
+    /** How often an idle log is checked for compaction, which can become due by time alone. */
     private static final long IDLE_CHECK_INTERVAL_MS = 3_600_000;
 
     private static final long NEVER = -1;

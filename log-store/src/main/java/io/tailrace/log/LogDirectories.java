@@ -33,7 +33,10 @@ public final class LogDirectories {
     /** The suffix of a partition directory that is scheduled for deletion. */
     static final String DELETE_SUFFIX = "-delete";
 
-    /** The number of checkpoint sequences reserved for each start: enough for one per second for 35,000 years. */
+    /**
+     * The number of checkpoint sequence numbers reserved for each start of the node: enough for one checkpoint per
+     * second for 35,000 years.
+     */
     private static final long SEQUENCES = 1L << 40;
 
     /**
@@ -110,7 +113,7 @@ public final class LogDirectories {
                 listings.set(i, begin(disk, listing, first));
             }
         }
-        requireOne(listings); // writing the sequence file fails on a full disk
+        requireOne(listings); // check again: writing the sequence file fails on a full disk
         return new LogDirectories(disk, listings, first);
     }
 
@@ -147,12 +150,18 @@ public final class LogDirectories {
         return listings;
     }
 
-    /** Returns a sequence above that of every checkpoint found, so that newer checkpoints sort last. */
+    /**
+     * Returns the first checkpoint sequence number for this process. It is above that of every checkpoint found, so
+     * newer checkpoints sort last.
+     */
     long firstSequence() {
         return firstSequence;
     }
 
-    /** Durably reserves the sequences from {@code first} on, because this process may never write a checkpoint. */
+    /**
+     * Durably reserves the checkpoint sequence numbers from {@code first} on, so that the next start does not reuse
+     * them even if this process never writes a checkpoint.
+     */
     private static Listing begin(Disk disk, Listing listing, long first) {
         try {
             DurableFile.write(

@@ -197,7 +197,10 @@ final class LogMove {
         DurableFile.write(disk, copy.resolve(PartitionMetadata.FILE), PartitionMetadata.encode(log.topicId()));
     }
 
-    /** Returns a note with the log's offsets, which the target directory lacks until its next checkpoint. */
+    /**
+     * Returns a {@link TruncationNote} with the log's offsets, for the target directory, which has no checkpoint of
+     * this log yet.
+     */
     private TruncationNote note() {
         return new TruncationNote(
                 log.state().shard().checkpointSequence(),

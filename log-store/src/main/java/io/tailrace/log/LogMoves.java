@@ -67,7 +67,7 @@ public final class LogMoves {
     private @Nullable CopyTicket inFlight;
     private boolean isAlmostThere;
 
-    /** A move that was cancelled while its ticket was in flight. */
+    /** A move that was cancelled while one of its chunks was being copied. */
     private @Nullable LogMove cancelled;
 
     /** @param logs a live view of the shard's logs */
@@ -126,7 +126,7 @@ public final class LogMoves {
             retire(logDir, partition, copy);
             return empty;
         } catch (StorageException noRoom) {
-            return copy; // the move overwrites its files
+            return copy; // keep the partial copy; the move overwrites its files
         }
     }
 
@@ -181,7 +181,7 @@ public final class LogMoves {
             boolean moves = log != null && !log.logDir().equals(logDir);
             Path copy = moves
                     ? createCopy(logDir, partition)
-                    : null; // before the old copy is removed, so that a crash leaves at least one
+                    : null; // create the new copy before removing the old one, so that a crash leaves at least one
             cancel(partition);
             if (moves || log == null) {
                 wanted.put(partition, new Request(logDir, copy));

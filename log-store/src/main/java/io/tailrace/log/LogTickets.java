@@ -51,8 +51,8 @@ final class LogTickets {
     }
 
     /**
-     * Records a new epoch in the shard's checkpoint, where one write covers a thousand elections. The partition's own
-     * epoch file is updated with the next producer snapshot.
+     * Records a new leader epoch in the shard's checkpoint, so that one write covers the elections of many partitions.
+     * The partition's own epoch file is updated with the next producer snapshot.
      */
     void epochStarted(int epoch, long startOffset) {
         List<EpochStart> pending = new ArrayList<>(pendingEpochs);
@@ -62,8 +62,8 @@ final class LogTickets {
     }
 
     /**
-     * Truncation may have removed epochs that are still in the log's own file. Until that file is rewritten, the checkpoint holds
-     * the whole history.
+     * Handles a truncation of the leader epochs. The log's own epoch file may still list the removed ones, so the
+     * shard's checkpoint holds the whole history until that file is rewritten.
      */
     void epochsCut(LeaderEpochs epochs) {
         pendingEpochs = List.copyOf(epochs.entries());
@@ -92,7 +92,7 @@ final class LogTickets {
         if (!unsynced.isEmpty() || !inBackground.isEmpty()) {
             List<SharedFile> target = ticket.files(logDir);
             inBackground.forEach(
-                    file -> target.add(file.retain())); // this ticket's durable end depends on these files too
+                    file -> target.add(file.retain())); // the durable end also needs the background sync's files
             unsynced.drainTo(target, state.inMemory() != null);
         }
         ticket.promise(state.log(), Place.SEGMENTS, state.logEndOffset(), syncs.truncations(), snapshotOffset);
@@ -157,8 +157,7 @@ final class LogTickets {
     void collectJournaled(SyncTicket ticket) {
         if (state.fault() == null) {
             if (syncs.isNew() && !syncs.isNameDurable()) {
-                ticket.directory(
-                        logDir, logDir.path()); // its topic id is in the checkpoint, its batches in the journal
+                ticket.directory(logDir, logDir.path()); // sync only a new log's name: its id is in the checkpoint
             }
             ticket.promise(
                     state.log(), Place.JOURNAL, state.logEndOffset(), syncs.truncations(), SyncTicket.NO_SNAPSHOT);
@@ -166,15 +165,17 @@ final class LogTickets {
     }
 
     /**
-     * Adds the segments to a background ticket, so that the journal can be overwritten. It does nothing while a ticket for
-     * appends already has some of them.
+     * Adds the unsynced segments to a background sync, after which their journal entries can be overwritten. Does
+     * nothing while a regular sync already has some of them.
      */
     void collectInBackground(SyncTicket ticket) {
         if (state.fault() != null || syncs.isInTicket() || !inBackground.isEmpty() || unsynced.isEmpty()) {
             return;
         }
         if (syncs.isNew() && !syncs.isNameDurable()) {
-            return; // a crash would lose the whole directory; the next regular ticket syncs its name
+            // The directory's name is not durable yet, so a crash would lose it; the next regular ticket syncs the
+            // name.
+            return;
         }
         if (unsynced.isDirectory()) {
             ticket.directory(logDir, files.directory());
@@ -184,7 +185,7 @@ final class LogTickets {
         ticket.promise(state.log(), Place.SEGMENTS, state.logEndOffset(), syncs.truncations(), SyncTicket.NO_SNAPSHOT);
     }
 
-    /** Returns true if the log is in no ticket and no sync is due. */
+    /** Returns true if no sync of this log is running or due. */
     boolean isQuiet() {
         return !syncs.isInTicket()
                 && inBackground.isEmpty()
@@ -206,7 +207,7 @@ final class LogTickets {
     void synced(SyncTicket.Promise promise) {
         if (promise.truncations() != syncs.truncations()) {
             if (promise.snapshotOffset() != SyncTicket.NO_SNAPSHOT) {
-                files.removeSnapshot(promise.snapshotOffset()); // it describes truncated batches
+                files.removeSnapshot(promise.snapshotOffset()); // the snapshot describes batches that were truncated
             }
             return;
         }
@@ -227,7 +228,7 @@ final class LogTickets {
         logDir.journal().synced(state.log(), state.logEndOffset());
     }
 
-    /** Returns the sequence up to which recovery ignores this log's journal entries. */
+    /** Returns the journal sequence number up to which recovery ignores this log's journal entries. */
     long journalFloor() {
         return journalFloor;
     }
@@ -252,7 +253,7 @@ final class LogTickets {
             syncs.leaveJournal();
         }
         long recoveryPoint = Math.min(endOffset, syncs.syncedEndOffset());
-        // The new log start offset may not be stored anywhere else.
+        // If the log start offset changes, it needs a note too, because it may not be stored anywhere else.
         boolean beginsAnew = endOffset < startOffset || startOffset != state.logStartOffset();
         if (leavesJournal || recoveryPoint < syncs.checkpointed() || beginsAnew) {
             files.noteTruncation(

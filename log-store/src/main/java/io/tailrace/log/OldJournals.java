@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The journals that earlier starts left in a log directory. They are read once for all shards, which may take entries
- * in parallel. They become spares when every partition has synced its entries in its segments, usually long after
- * startup.
+ * in parallel. Their files become spares for reuse when every partition has synced its entries in its segments, usually
+ * long after startup.
  */
 final class OldJournals {
 
@@ -47,7 +47,10 @@ final class OldJournals {
         this.isLeft = new AtomicBoolean(!files.isEmpty());
     }
 
-    /** @param unclean the number of partitions that may need the journals; with 0, they become spares at once */
+    /**
+     * @param unclean the number of partitions that may need the journals; with 0, the files become spares for reuse at
+     *     once
+     */
     static OldJournals read(Disk disk, Path directory, int unclean) {
         JournalFiles journals = new JournalFiles(disk, directory);
         List<Path> files = journals.list();
@@ -77,7 +80,10 @@ final class OldJournals {
         setAside();
     }
 
-    /** Sets the journals aside if no partition needs them. On a full disk they stay, and the next call tries again. */
+    /**
+     * Renames the journals to spare files if no partition needs them. On a full disk they stay, and the next call tries
+     * again.
+     */
     void setAside() {
         Disk owner = disk;
         if (owner == null || waiting.get() > 0 || !isLeft.compareAndSet(true, false)) {

@@ -13,7 +13,10 @@ public final class Prefetches {
 
     private Prefetches() {}
 
-    /** Returns the pages for bringing the log into memory, unless it is there. The other methods do that themselves. */
+    /**
+     * Returns the pages that loading the log into memory will read, or empty if it is loaded or offline. The other
+     * methods load the log themselves.
+     */
     public static Optional<Prefetch> ofUnloaded(PartitionLog log) {
         LogState state = log.state();
         return log.isInMemory() || !log.isOnline()

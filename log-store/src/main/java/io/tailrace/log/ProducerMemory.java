@@ -42,7 +42,7 @@ public final class ProducerMemory {
         return evicted;
     }
 
-    /** Returns when the most recently active producer of the last eviction last wrote. */
+    /** Returns the cutoff of the last eviction: the latest last-write time among the producers that it evicted. */
     public long lastCutoffMs() {
         return lastCutoffMs;
     }
@@ -66,7 +66,8 @@ public final class ProducerMemory {
         List.copyOf(logs).forEach(log -> log.evictProducers(eviction));
         evicted += eviction.count();
         lastCutoffMs = eviction.count() == 0 ? lastCutoffMs : eviction.cutoffMs();
-        // Open transactions may keep the size above the limit.
+        // Producers with open transactions cannot be evicted and may keep the size above the limit. Let it grow by a
+        // quarter before trying again.
         evictAbove = Math.max(limits.maxProducers(), size * 5 / 4);
     }
 }

@@ -89,7 +89,7 @@ final class Staging {
         int position = buffer.position();
         RecordBatchView view = shard.bench().view().over(buffer);
         while (view.next()) {
-            if (isWide) { // a segment may have to begin at any of these batches
+            if (isWide) { // the offsets span so wide a range that a segment may have to begin at any batch
                 batches.add(buffer.slice(position, view.sizeInBytes()));
                 position += view.sizeInBytes();
             }
@@ -167,7 +167,10 @@ final class Staging {
         staged.forEach(log -> log.staging().clear());
     }
 
-    /** Writes the segments first, because the journal must not contain a batch that failed there. */
+    /**
+     * Writes small appends to their segments and then to the journal. This order keeps a batch whose segment write
+     * failed out of the journal.
+     */
     private static void writeJournaled(
             LogDirectory logDir, List<Staging> small, List<LogFailure> failures, long nowMs) {
         List<Journal.Append<PartitionLog>> appends = new ArrayList<>(small.size());

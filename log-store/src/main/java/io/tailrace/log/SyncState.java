@@ -28,7 +28,7 @@ final class SyncState {
 
     /** Records that a journal sync made the log durable up to {@code endOffset}. The segments may still be unsynced. */
     void journalSyncedTo(long endOffset) {
-        isNameDurable = true; // the same ticket synced the directory's name
+        isNameDurable = true; // the ticket that synced the journal also synced a new log's directory name
         durableEndOffset = Math.max(durableEndOffset, endOffset);
     }
 
@@ -143,7 +143,7 @@ final class SyncState {
         checkpointed = Math.max(checkpointed, recoveryPoint);
     }
 
-    /** Records that the current synced end offset is about to be checkpointed. */
+    /** Records that the current synced end offset is about to be written to a checkpoint as the recovery point. */
     void checkpointing() {
         checkpointed = Math.max(checkpointed, syncedEndOffset);
     }

@@ -19,9 +19,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files that one group commit must sync. The shard passes the ticket to a sync thread, which calls {@link #sync}. The outcome
- * goes to {@link ShardLog#onSynced} or {@link ShardLog#onSyncFailed}. At most one ticket is in progress. Later writes go into the
- * next one, which the first {@link ShardLog#endTurn} after the outcome returns.
+ * A sync ticket: the files that one group commit must sync. The shard passes the ticket to a sync thread, which calls
+ * {@link #sync}. The outcome goes to {@link ShardLog#onSynced} or {@link ShardLog#onSyncFailed}. At most one ticket is
+ * in progress. Later writes go into the next one, which the first {@link ShardLog#endTurn} after the outcome returns.
  *
  * <p>It syncs the data first, then the small files that describe the data, and the directories last.
  */
@@ -252,8 +252,8 @@ public final class SyncTicket {
     private void syncFiles(Spread spread) {
         List<Step> attempts = new ArrayList<>();
         files.forEach((directory, shared) -> {
-            // Syncing together also flushes the segments of journaled logs, which defeats the journal if there are
-            // many.
+            // One sync of the whole file system also flushes the segments of journaled logs. Skip it if those outnumber
+            // the files to sync, since it would defeat the journal.
             if (shared.size() >= MIN_FILES_TO_SYNC_TOGETHER && shared.size() >= journaledLogs()) {
                 List<DiskFile> group = shared.stream().map(SharedFile::file).toList();
                 attempts.add(new Step(

@@ -7,14 +7,14 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Writes busy logs of unsynced topics to disk in small pieces.
+ * Flushes busy logs to disk in small pieces, for topics that do not sync every batch.
  *
  * <p>The kernel would write half a minute of their data at once, and the syncs of all other topics would wait for that.
  * A write-back does not advance the log's durable end.
  */
 final class WriteBack {
 
-    /** The dirty bytes that trigger a write-back. A disk writes them in a few milliseconds. */
+    /** The number of dirty bytes in a log that triggers a write-back. A disk writes that much in a few milliseconds. */
     static final int PIECE_BYTES = 4 << 20;
 
     private final Set<PartitionLog> due = new LinkedHashSet<>(0);

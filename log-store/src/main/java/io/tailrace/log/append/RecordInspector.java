@@ -4,7 +4,7 @@ package io.tailrace.log.append;
 /** Sees the first bytes of each field while a {@link RecordReader} passes over a batch, so that the batch is decompressed only once. */
 public interface RecordInspector {
 
-    /** How many bytes of a field are visible, unless it is shorter. */
+    /** The number of leading bytes of a field that an inspector can see; fewer if the field is shorter. */
     int VISIBLE_BYTES = 17;
 
     /** The fields of a record, in wire order. The header fields repeat. */

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecordScan {
 
-    /** Bounds the size of the response. Kafka reports all invalid records. */
+    /** The most invalid records that one response lists. Kafka lists all of them. */
     private static final int MAX_RECORD_ERRORS = 1000;
 
     private final AppendTerms terms;

@@ -55,7 +55,7 @@ final class NewestSearch implements AutoCloseable {
             } else if (!isIndexed) {
                 isIndexed = indexing.step(maxBytes);
                 if (isIndexed && notes.endOffset() <= plan.firstDirtyOffset()) {
-                    goBackToMap(); // the clean part alone exceeds the spill's capacity
+                    goBackToMap(); // the already compacted part alone has too many keys to spill
                 }
             } else if (notes.step(maxBytes)) {
                 close();

@@ -78,7 +78,7 @@ final class RetentionFilter {
         if (batch.hasDeleteHorizon()) {
             return retained.write(cursor, batch.baseTimestamp());
         }
-        // A retention so long that the horizon overflows means for ever.
+        // If delete.retention.ms is so long that the horizon overflows, set no horizon: the tombstones stay forever.
         return retained.write(cursor, needsHorizon && newHorizonMs >= 0 ? newHorizonMs : BatchRewriter.NO_HORIZON);
     }
 

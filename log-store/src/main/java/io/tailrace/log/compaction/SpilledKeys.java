@@ -61,7 +61,10 @@ final class SpilledKeys implements KeyNotes, NewestRecords, AutoCloseable {
     private int nextChunk;
     private boolean isMarking;
 
-    /** The number of shares of the current part, a power of two, and the share being processed. */
+    /**
+     * A part that overflows the map is split by hash into this many shares, a power of two, which are processed one by
+     * one.
+     */
     private int shares = 1;
 
     private int share;

@@ -80,7 +80,7 @@ final class TransactionTrail {
 
     private boolean canDiscardMarker(RecordBatchView batch) {
         if (batch.recordCount() == 0) {
-            return true; // only its header was kept, for its producer
+            return true; // an earlier pass removed the marker and kept only the batch header
         }
         @Nullable TransactionMarker marker = TransactionMarker.read(batch);
         if (marker == null) {

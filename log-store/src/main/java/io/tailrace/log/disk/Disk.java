@@ -42,7 +42,7 @@ public interface Disk {
     /** Deletes a file or an empty directory; false if it was not there. */
     boolean delete(Path path);
 
-    /** Returns the number of bytes that the device can free in about 2 ms. */
+    /** Returns the size of one step when a large file is deleted gradually: what the device can free in about 2 ms. */
     default int pieceBytes() {
         return 4 << 20;
     }

@@ -209,7 +209,7 @@ public final class RealDisk implements Disk {
         try {
             return COPY_ON_WRITE.contains(Files.getFileStore(directory).type()) ? COPY_ON_WRITE_RESERVE : 0;
         } catch (IOException e) {
-            return 0; // a directory that cannot be used reports that when it is opened
+            return 0; // an unusable directory fails later, when it is opened
         }
     }
 

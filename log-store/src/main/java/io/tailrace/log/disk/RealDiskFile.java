@@ -132,7 +132,10 @@ final class RealDiskFile implements DiskFile {
         }
     }
 
-    /** Opened at the first use. No thread that loads pages is ever interrupted, which would close the channel. */
+    /**
+     * Holds the channel to {@code /dev/null}, opened at the first use. An interrupt would close it, but threads that
+     * load pages are never interrupted.
+     */
     private static final class NullDevice {
         static final WritableByteChannel CHANNEL = open();
 

@@ -4,9 +4,9 @@ package io.tailrace.log.disk;
 import java.nio.ByteBuffer;
 
 /**
- * A large file that is written in one go and synced as it grows. A device takes seconds for a gigabyte that arrives at once, and
- * a producer's sync would wait for it. Temporary files need this too, because the kernel writes them back after half a minute.
- * One thread uses it.
+ * A large file that is synced in small pieces while it is written. Flushing a gigabyte at once takes a device seconds,
+ * and a producer's sync would wait for that. Temporary files need this too, because the kernel writes them back after
+ * half a minute. One thread uses it.
  */
 public final class SteadyFile implements AutoCloseable {
 

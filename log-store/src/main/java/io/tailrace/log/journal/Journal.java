@@ -43,15 +43,18 @@ public final class Journal<L> {
 
     private static final int FILES = 2;
 
-    /** If a file fills slowly, the segments of its logs are synced in this many rounds. */
+    /**
+     * If a journal file fills slowly, the segments of its logs are synced this many times while it fills, instead of
+     * all at the end.
+     */
     private static final int SYNC_ROUNDS = 8;
 
-    /** The minimum time between two rounds. */
+    /** The minimum time between two rounds of segment syncs. */
     private static final long MIN_ROUND_INTERVAL_MS = 250;
 
     /**
-     * A round needs at least 1/512 of a file per log. Below that the number of syncs dominates the cost, and rounds add
-     * syncs.
+     * A round of segment syncs starts only if the journal has grown by at least 1/512 of a file per log. With less
+     * data, the extra syncs cost more than the round saves.
      */
     private static final int BYTES_PER_LOG_DIVISOR = 512;
 
@@ -79,7 +82,7 @@ public final class Journal<L> {
         }
     }
 
-    /** A log with entries in the files of an earlier start. */
+    /** A log that has entries in the journal files of an earlier start of the node. */
     private static final class InheritedLog {
         private final Runnable released;
         private long endOffset = Long.MAX_VALUE;
@@ -180,9 +183,10 @@ public final class Journal<L> {
     }
 
     /**
-     * Returns true if the caller must create the files now: an append needed them, and no other caller has claimed the
-     * work. So a node that gets no writes fills no files with zeros. A node that recovers from a crash soon reuses the
-     * files that it recovers from.
+     * Returns true, at most once, when the caller must create the journal files now.
+     *
+     * <p>They are created only after an append has needed them, so a node without writes never fills files with zeros.
+     * After a crash, creation also waits until the old journal files are no longer needed, so that they can be reused.
      */
     public boolean claimPreparation() {
         boolean claimed = policy.isOn() && isWanted && !preparing && inherited.isEmpty();

@@ -24,7 +24,7 @@ import org.apache.kafka.common.Uuid;
  * </pre>
  *
  * <p>Files are overwritten in place when all their content is synced in segments. The sequence distinguishes a new
- * entry from the remains of an earlier lap.
+ * entry from the remains of the file's previous use.
  *
  * @param source reads the batches
  */
@@ -76,7 +76,7 @@ public record JournalEntry(
         crc.reset();
         crc.update(header.slice(start + SEQUENCE_AT, HEADER_BYTES - SEQUENCE_AT));
         for (ByteBuffer batch : batches) {
-            crc.update(batch.rewind()); // the segment's write has consumed it
+            crc.update(batch.rewind()); // rewind first: the write to the segment has consumed the buffer
             batch.rewind();
         }
         header.putInt(start + CRC_AT, (int) crc.getValue());

@@ -19,7 +19,7 @@ import java.util.zip.CRC32C;
  */
 public final class JournalFiles {
 
-    /** Cannot clash with a partition directory, whose name ends in a number. */
+    /** The suffix of a journal file. It cannot clash with a partition directory, whose name ends in a number. */
     private static final String SUFFIX = ".journal";
 
     /** The suffix of a file with obsolete content, which can be reused. */

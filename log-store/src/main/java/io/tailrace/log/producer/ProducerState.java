@@ -10,7 +10,10 @@ import java.util.List;
  */
 final class ProducerState {
 
-    /** A producer has at most five requests in flight at a node, so a retry is mostly of one of the last five batches. */
+    /**
+     * The number of recent batches that are remembered to detect retries. A producer has at most five requests in
+     * flight at a node.
+     */
     static final int WINDOW = 5;
 
     static final long NO_OFFSET = -1;
@@ -29,7 +32,7 @@ final class ProducerState {
     private int newest;
     private int count;
 
-    /** The log has all sequences of this epoch from this one on. */
+    /** The first sequence number from which the log is known to contain every batch of this producer epoch. */
     private int firstKnownSequence;
 
     ProducerState(long producerId) {
@@ -112,9 +115,9 @@ final class ProducerState {
     }
 
     /**
-     * Returns true if the log has all records of a batch that has left the window. A producer resends such a batch
-     * after a leader change: the old leader replicated it without responding, and the new one has appended more than
-     * five batches since.
+     * Returns true if the log has all records of a batch that is older than the five remembered ones. A producer
+     * resends such a batch after a leader change: the old leader replicated it without responding, and the new one has
+     * appended more than five batches since.
      */
     boolean hasWritten(RecordBatchView batch) {
         return count == WINDOW

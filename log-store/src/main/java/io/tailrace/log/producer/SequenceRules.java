@@ -43,7 +43,10 @@ final class SequenceRules {
         return ACCEPTED;
     }
 
-    /** @param hasOwnEpoch whether the batch is of a transaction with an epoch of its own, which begins each partition at sequence 0 */
+    /**
+     * @param hasOwnEpoch true if the batch's transaction has its own producer epoch (KIP-890), and so starts each
+     *     partition at sequence 0
+     */
     static ProducerVerdict checkData(
             @Nullable ProducerState known,
             Verifications.@Nullable Pending pending,

@@ -118,7 +118,8 @@ public final class LogLoader {
             if (name.endsWith(SegmentFiles.DELETED) || name.endsWith(DurableFile.TEMPORARY)) {
                 retired.accept(listing.directory().resolve(name));
             } else if (GapMarker.isStale(name, listing)) {
-                bench.disk().delete(listing.directory().resolve(name)); // at once, as the same gap may be copied again
+                // Delete the marker now: a follower may recreate one with the same name.
+                bench.disk().delete(listing.directory().resolve(name));
             }
         }
     }
@@ -144,7 +145,7 @@ public final class LogLoader {
             }
         }
         if (!isWhole) {
-            epochs.clear(); // rebuild from the batches, which lack only the epochs without records
+            epochs.clear(); // rebuild from the batches; only epochs without records are lost
         }
         takeEpochs(
                 epochs, segments, isWhole ? checkedFromOffset : segments.first().baseOffset());

@@ -60,8 +60,8 @@ record ProducerLoader(Workbench bench, SegmentListing listing, ProducerLimits li
             long offset = offsets[i];
             Path file = listing.directory().resolve(SegmentFiles.name(offset, SegmentFiles.PRODUCER_SNAPSHOT));
             if (offset > segments.endOffset()) {
-                // It describes batches that a crash or truncation removed. New batches will get their offsets, so it
-                // must go.
+                // The snapshot describes batches that a crash or truncation removed. Delete it, because new batches
+                // will reuse their offsets.
                 bench.disk().delete(file);
                 segments.unsynced().directory();
                 continue;

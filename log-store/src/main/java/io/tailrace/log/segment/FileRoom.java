@@ -11,7 +11,7 @@ package io.tailrace.log.segment;
  */
 public record FileRoom(int smallestBytes, int largestBytes) {
 
-    /** A quarter of the segment at most, so that small logs stay small. */
+    /** The preallocation is at most the segment's size divided by this, so that small logs stay small. */
     private static final int SHARE = 4;
 
     /** Preallocates space for segments of at least 64 KiB. */

@@ -13,8 +13,9 @@ import io.tailrace.log.segment.OpenFiles.Handle;
  *   4     4  position of that batch's first byte in the segment
  * </pre>
  *
- * Both rise from entry to entry. A lookup takes the greatest entry that is not above the offset and reads headers from
- * there. The batch at that entry ends at or before the offset, so the wanted batch is that one or a later one.
+ * Offsets and positions both increase from entry to entry. A lookup takes the greatest entry that is not above the
+ * offset and reads headers from there. The batch at that entry ends at or before the offset, so the wanted batch is
+ * that one or a later one.
  */
 final class OffsetIndex {
 

@@ -183,7 +183,8 @@ public final class Segment {
 
     /** Indexes the next batch, and advances the segment's size and end offset. */
     void index(RecordBatchView batch, int indexIntervalBytes) {
-        if (batch.maxTimestamp() > maxTimestampMs && batch.recordCount() > 0) { // compaction leaves empty batches
+        // Skip the empty batches that compaction leaves.
+        if (batch.maxTimestamp() > maxTimestampMs && batch.recordCount() > 0) {
             maxTimestampMs = batch.maxTimestamp();
             maxTimestampOffset = batch.lastOffset();
         }
@@ -397,7 +398,7 @@ public final class Segment {
         long end = endOffset;
         rewind(-1);
         indexUpTo(size, indexIntervalBytes);
-        endOffset = end; // compaction may have removed the last batches
+        endOffset = end; // keep the old end: compaction may have removed the last batches
     }
 
     /** Indexes the batches in {@code [sizeBytes, toPosition)}. */

@@ -15,13 +15,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SegmentPrefetch implements Prefetch {
 
-    /** The read looks at the header after its last batch, through a window of one page. */
+    /** The extra bytes loaded after the last batch, because the read also looks at the next batch's header. */
     private static final int MARGIN_BYTES = 8192;
 
-    /** Bounds the work where index entries are far apart. */
+    /** The most bytes loaded beyond the read's own limit. It bounds the work where index entries are far apart. */
     private static final int MAX_EXTRA_BYTES = 16 << 20;
 
-    /** A read needs the aborted transactions of its segment, and often those of the next one that has any. */
+    /**
+     * The number of transaction indexes to load. A read needs that of its segment, and often the next one that has
+     * entries.
+     */
     private static final int MAX_ABORTED_INDEXES = 2;
 
     /**
@@ -40,7 +43,7 @@ public final class SegmentPrefetch implements Prefetch {
             if (file == null || entry >= entriesInFile) {
                 return pending.slice((entry - entriesInFile) * entryBytes, entryBytes);
             }
-            // The shard reads whole index pages, and its search visits the same ones.
+            // Read the whole index page, so that the pages that the shard's own search reads are cached.
             int perPage = IndexPage.PAGE_BYTES / entryBytes;
             ByteBuffer page = ByteBuffer.allocate(IndexPage.PAGE_BYTES);
             file.file().read(page, (long) (entry / perPage) * IndexPage.PAGE_BYTES);
@@ -134,7 +137,7 @@ public final class SegmentPrefetch implements Prefetch {
             locate();
         }
         long bytes = Math.clamp(end - position, 0, stepBytes);
-        if (bytes > 0) { // 0 would mean the rest of the file
+        if (bytes > 0) { // a length of 0 would advise the whole rest of the file
             log.file().channel().ifPresent(file -> advice.willNeed(file, position, bytes));
         }
         log.file().load(position, bytes);
@@ -154,14 +157,17 @@ public final class SegmentPrefetch implements Prefetch {
         locate(first, next < byTime.count() ? Math.max(first, byTime.entry(next).getInt(8)) : Long.MAX_VALUE);
     }
 
-    /** A batch starts between two index entries. If it is large, it ends before the entry after those. */
+    /**
+     * Sets the byte range to load from the offset index. A batch starts between two index entries; if it is large, it
+     * ends before the entry after those.
+     */
     private void locate(long firstOffset, long lastOffset) {
         int afterFirst = entryAbove(firstOffset);
         int afterLast = lastOffset == firstOffset ? afterFirst : entryAbove(lastOffset);
         position = afterFirst == 0 ? 0 : positionAt(afterFirst - 1);
         long last = Math.max(positionAt(afterLast) + maxBytes, positionAt(afterLast + 1)) + MARGIN_BYTES;
         end = Math.min(Math.min(last, position + maxBytes + MAX_EXTRA_BYTES), segmentBytes);
-        // A read that is cut at maxBytes searches the index by position too.
+        // The result is unused: this loads the index pages that a read limited by maxBytes searches by position.
         Bisection.first(offsets.count(), entry -> positionAt(entry) > end);
     }
 

@@ -212,7 +212,7 @@ public final class Segments {
     public void roll(long baseOffset, long nowMs) {
         Segment sealed = active();
         if (baseOffset > sealed.endOffset()) {
-            sealed.createFile(); // even if it is empty, so that the log keeps its start
+            sealed.createFile(); // create its file even if it is empty, so that the log keeps its start offset
             GapMarker.create(bench.disk(), directory, sealed.endOffset(), baseOffset);
         }
         sealed.seal();
@@ -316,7 +316,8 @@ public final class Segments {
             throw new IllegalArgumentException("the active segment cannot be dropped");
         }
         sealedBytes = UNKNOWN;
-        segments.get(count).createFile(); // after a crash, its name may be the only record of the log's start
+        // After a crash, this file's name may be the only record of the log start offset.
+        segments.get(count).createFile();
         segments.subList(0, count).forEach(this::retire);
         segments.subList(0, count).clear();
     }
@@ -341,7 +342,8 @@ public final class Segments {
         }
         old.clear();
         segments.add(at, cleaned);
-        unsynced.directory(); // so that appends that wait for the old files get a sync
+        // Forces a sync, which completes the appends that were waiting for a sync of the replaced files.
+        unsynced.directory();
     }
 
     /**

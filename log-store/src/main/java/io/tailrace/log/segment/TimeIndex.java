@@ -12,7 +12,7 @@ import io.tailrace.log.segment.OpenFiles.Handle;
  *   8     4  last offset of the batch that has it, less the segment's base offset
  * </pre>
  *
- * Both rise from entry to entry.
+ * Timestamps and offsets both increase from entry to entry.
  */
 final class TimeIndex {
 

@@ -16,7 +16,7 @@ public final class Unsynced {
     /** @param pinned true to keep the file open until it is drained; use it when a sync follows soon */
     void file(Handle handle, boolean pinned) {
         if (!files.contains(handle)) {
-            forget(handle); // a reloaded log has other handles for the same files
+            forget(handle); // drop an older handle of the same file, left from before the log was reloaded
             files.add(handle);
         }
         if (pinned) {

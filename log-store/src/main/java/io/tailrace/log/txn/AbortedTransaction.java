@@ -18,8 +18,8 @@ import java.nio.ByteBuffer;
  * @param producerId the producer of the transaction
  * @param firstOffset of the first record of the transaction
  * @param lastOffset of the abort marker, inclusive
- * @param lastStableOffset all below is decided without looking at later entries; rises from entry to entry, which is what
- *     lets a lookup stop
+ * @param lastStableOffset the last stable offset at the time of the abort. No later entry concerns offsets below it, so
+ *     a lookup can stop there
  */
 public record AbortedTransaction(long producerId, long firstOffset, long lastOffset, long lastStableOffset) {
 
