@@ -118,7 +118,7 @@ public final class AclTable {
         if (forAll.stream().anyMatch(attempt::isDeniedBy)) {
             return Verdict.DENIED;
         }
-        // A wildcard ALLOW suffices: DENY rules for some names always leave other names allowed.
+        // A wildcard ALLOW is enough, because DENY rules for specific names always leave some other name allowed.
         if (forAll.stream().anyMatch(attempt::isAllowedBy)
                 || allowsOneName(attempt, type)
                 || allowsOnePrefix(attempt, type)) {

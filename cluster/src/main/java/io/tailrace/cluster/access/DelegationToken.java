@@ -36,7 +36,7 @@ public record DelegationToken(
         return new DelegationToken(id, owner, requester, renewers, issuedMs, maxMs, Math.min(whenMs, maxMs));
     }
 
-    /** Returns true if the principal may renew and expire it. */
+    /** Returns true if the principal may renew and expire this token. */
     public boolean isOf(String principal) {
         return owner.equals(principal) || requester.equals(principal) || renewers.contains(principal);
     }

@@ -6,9 +6,11 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
- * A user, with the groups that a token of the log-in service names. Rules for {@code Group:NAME} count for each member of that group.
+ * A user together with the groups listed in its login token. ACLs for {@code Group:NAME} apply to each member of that
+ * group.
  *
- * <p>Equals other principals with groups only; {@link #isSame} compares users.
+ * <p>An instance equals only other {@code GroupedPrincipal}s. Use {@link #isSame} to compare users regardless of
+ * groups.
  */
 public final class GroupedPrincipal extends KafkaPrincipal {
 

@@ -7,14 +7,18 @@ import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Brings the ends of mirrored logs in line with their source, and returns where each copy continues. The records come by {@link Append}. */
+/**
+ * Adjusts the start and end of mirrored logs to match their source, and returns the position from which each copy
+ * continues. The records themselves are sent with {@link Append}.
+ */
 public record AlignMirrored(List<Part> parts) implements LogRequest<AlignMirrored.Reply> {
     /**
      * One partition that this node leads.
      *
-     * @param leaderEpoch of this cluster, in which the sender has read the log's position
-     * @param sourceStart the source has deleted the records below; a log that ends earlier is emptied and continues there. -1 if unknown
-     * @param diverging where the source's history leaves this log; null if it does not
+     * @param leaderEpoch this cluster's leader epoch at the time when the sender read the log's position
+     * @param sourceStart the source has deleted the records below; a log that ends earlier is emptied and continues
+     *     there. -1 if unknown
+     * @param diverging the epoch and offset at which the source's log diverges from this one; null if it does not
      */
     public record Part(PartitionKey partition, int leaderEpoch, long sourceStart, @Nullable EpochEnd diverging) {}
 
@@ -24,7 +28,7 @@ public record AlignMirrored(List<Part> parts) implements LogRequest<AlignMirrore
     /**
      * The position of one log.
      *
-     * @param lastEpoch of the last batch, which is the source's; -1 for an empty log
+     * @param lastEpoch the last batch's epoch, as assigned by the source; -1 for an empty log
      * @param lastBatch null if the log is empty, or if the request had a {@code sourceStart}
      */
     public record Result(

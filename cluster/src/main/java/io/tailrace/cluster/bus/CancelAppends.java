@@ -2,8 +2,8 @@
 package io.tailrace.cluster.bus;
 
 /**
- * Rejects the {@link Append}s of a closed connection that still wait for back-pressure. Their producer sends them again,
- * so they would only take the rate from requests that can still be acknowledged. The reply is their number.
+ * Rejects the {@link Append}s of a closed connection that still wait for back-pressure. Their producer sends them
+ * again, so they would only take throughput from requests that can still be acknowledged. The reply is their number.
  *
  * <p>It must follow the connection's last append. Otherwise a later batch could be appended without the earlier ones.
  */

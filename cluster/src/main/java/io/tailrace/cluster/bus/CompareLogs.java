@@ -4,7 +4,7 @@ package io.tailrace.cluster.bus;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Asks followers whether their logs continue the logs of a new leader. It travels to {@link Addresses#replicas}. */
+/** Asks followers whether their logs continue the logs of a new leader. It is sent to {@link Addresses#replicas}. */
 public record CompareLogs(List<Part> parts) implements LogRequest<CompareLogs.Reply> {
 
     /**

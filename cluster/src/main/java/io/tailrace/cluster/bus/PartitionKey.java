@@ -45,7 +45,7 @@ public record PartitionKey(Uuid topicId, String topic, int partition) {
         return new TopicPartition(topic, partition);
     }
 
-    /** Half of the topic id suffices, because ids are random. */
+    /** Hashes only half of the topic id, which suffices because ids are random. */
     @Override
     public int hashCode() {
         return Long.hashCode(topicId.getLeastSignificantBits()) * 31 + partition;

@@ -46,7 +46,10 @@ public final class BrokerKeys {
                     "Set while the node runs with node.storage=none: it keeps no partitions.")
             .build();
 
-    /** A topic may set {@code retention.ms} to 0, but the broker's default must be -1 or positive. */
+    /**
+     * The topic key whose broker default needs a stricter check: a topic may set it to 0, but the default must be -1 or
+     * positive.
+     */
     private static final String RETENTION_MS = TopicConfig.RETENTION_MS_CONFIG;
 
     private BrokerKeys() {}

@@ -217,7 +217,7 @@ public final class GroupConfigs {
                         same("group.streams.rack.aware.assignment.tags"));
     }
 
-    /** Kafka does not list these keys either, unless they are set. */
+    /** Defines the keys that Kafka treats as internal. As in Kafka, they are listed only where they are set. */
     private static void defineInternalOfKafka(ConfigSchema.Builder group) {
         for (String kind : List.of("consumer", "share", "streams")) {
             group.defineInternal(kind + ".assignor.offload.enable", BOOLEAN, true, null, NO_EFFECT);

@@ -82,19 +82,19 @@ public final class KafkaKeys {
         return SCOPES.containsKey(plain(name));
     }
 
-    /** Returns true if Kafka lets it be set at run time. */
+    /** Returns true if Kafka allows the key to be set at run time. */
     public static boolean isDynamic(String name) {
         return isOfListener(name)
                 ? isKnown(name) && (isOfMechanism(name) || scope(name) != Scope.START)
                 : SCOPES.getOrDefault(name, Scope.START) != Scope.START;
     }
 
-    /** Returns true if it can be set at run time for one node only. */
+    /** Returns true if the key can be set at run time only for a single node, not cluster-wide. */
     static boolean isForOneNode(String name) {
         return isOfListener(name) ? !LISTENER_LIMITS.contains(plain(name)) : scope(name) == Scope.NODE;
     }
 
-    /** Returns true if it can be set at run time for one listener only. */
+    /** Returns true if the key can be set at run time only for a single listener. */
     static boolean isForOneListener(String name) {
         return STORES.matcher(name).matches();
     }

@@ -36,7 +36,7 @@ final class AccessChanges {
                 .toList()));
     }
 
-    /** A rule that two filters match is listed under both. */
+    /** Deletes the rules that match the filters. A rule that two filters match is listed in the results of both. */
     static AclsDeleted delete(DeleteAcls request, Draft draft) {
         List<Acl> known =
                 draft.image().access().acls().stream().sorted(Acl.ORDER).toList();

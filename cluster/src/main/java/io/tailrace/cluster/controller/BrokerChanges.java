@@ -33,7 +33,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 public final class BrokerChanges {
 
-    /** The same block size as in Kafka. */
+    /** The number of producer ids that a node gets at a time, as in Kafka. */
     static final int PRODUCER_ID_BLOCK = 1000;
 
     private final ControllerConfig config;
@@ -95,8 +95,8 @@ public final class BrokerChanges {
     }
 
     /**
-     * Returns true if the registered process has ended without being fenced, as after a restart of all nodes. It has
-     * then sent no heartbeat since this node leads, and the new process has its directory.
+     * Returns true if the registered process has ended without being fenced, as after a restart of all nodes. That is
+     * the case if it has sent no heartbeat to this controller, and the new process uses the same data directory.
      */
     private boolean hasEnded(BrokerImage before, RegisterBroker request) {
         return !sessions.wasHeard(request.nodeId())

@@ -173,7 +173,7 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
             discardDraft();
             decisions.begin(committed, nowMs);
             if (predecessor != NO_NODE) {
-                decisions.suspect(predecessor, nowMs); // it may have lost its leadership because it hangs
+                decisions.suspect(predecessor, nowMs); // the previous leader may have been replaced because it hangs
             }
             form(effects);
         }
@@ -183,7 +183,8 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
     private void form(List<ControllerEffect> effects) {
         List<MetadataRecord> restored = config.restored();
         if (committed.version() < restored.size()) {
-            // The restored records may span several entries. The version shows how many an earlier leader has written.
+            // The records from the backup may span several log entries. The image version is the number that an earlier
+            // leader has already written.
             Draft rest = new Draft(drafted);
             rest.emitEach(restored.subList((int) committed.version(), restored.size()));
             drafted = rest.image();

@@ -36,7 +36,7 @@ public sealed interface ControllerEvent {
     record Suspected(int nodeId) implements ControllerEvent {}
 
     /**
-     * A node's machine refuses connections to the node's cluster ports: its process has ended, or a firewall blocks them.
+     * A node's host refuses connections to the node's cluster ports: its process has ended, or a firewall blocks them.
      * Repeated while that lasts.
      */
     record Ended(int nodeId) implements ControllerEvent {}

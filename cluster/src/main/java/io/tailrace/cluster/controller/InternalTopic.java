@@ -21,8 +21,8 @@ import org.apache.kafka.common.config.TopicConfig;
 public record InternalTopic(String name, int partitions, int replicationFactor, int minInSync, int segmentBytes) {
 
     /**
-     * Returns 2, so that no record depends on one disk. With two replicas it returns 1, so that one of them may be
-     * down.
+     * Returns the default {@code min.insync.replicas}: 2, so that no record depends on one disk. With a replication
+     * factor of 2 it is 1, so that one replica may be down.
      */
     public static int usualMinInSync(int replicationFactor) {
         return replicationFactor == 2 ? 1 : 2;

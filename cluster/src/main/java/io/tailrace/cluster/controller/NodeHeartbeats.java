@@ -87,7 +87,8 @@ final class NodeHeartbeats {
         boolean alone =
                 draft.image().brokers().values().stream().noneMatch(it -> it.active() && it.id() != broker.id());
         if (alone) {
-            // No replica could take over. Its partitions wait for it, and it stays eligible.
+            // This is the last active node, so it may stop at once: no replica could take over. It stays eligible to
+            // lead its partitions when it returns.
             return true;
         }
         if (!broker.leaving() && stopping.hasToWait(broker.id(), nowMs, draft)) {
@@ -128,7 +129,8 @@ final class NodeHeartbeats {
                 sessions.expire(node);
                 fence(broker, draft);
             } else if (broker.fenced() && sessions.expire(node)) {
-                // After a clean stop without a handover, a node registers as fenced but keeps its roles.
+                // A node that stopped cleanly without a handover registers as fenced but keeps its leaderships. It has
+                // now gone silent, so take them away.
                 moves.departed(node, false, draft);
             }
         }

@@ -84,7 +84,7 @@ public final class NodeMoves {
                 (partition, rules) -> Leadership.without(partition, node, crashed, rules));
     }
 
-    /** A node is active again, so it can lead its partitions that have no leader. */
+    /** Elects leaders for the leaderless partitions of a node that has become active again. */
     void arrived(int node, Draft draft) {
         change(index.on(node, draft.image()), draft, Leadership::with);
     }

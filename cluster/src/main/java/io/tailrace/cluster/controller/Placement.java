@@ -79,7 +79,7 @@ public final class Placement {
         }
         for (int i = 0; i < count; i++) {
             if ((before.size() + i) % usable.size() == 0) {
-                replicas.next++; // otherwise a leader would get the same followers in each round
+                replicas.next++; // rotate, or a leader would get the same followers in each round
             }
             List<Integer> chosen = placed.get(i);
             Set<String> taken = new HashSet<>(Set.of(replicas.rack(chosen.getFirst())));

@@ -51,7 +51,7 @@ final class ReplicaFailures {
                 .filter(it -> failed.partition() >= 0
                         && failed.partition() < it.partitions().size());
         if (topic.isEmpty()) {
-            return Outcome.ok(); // deleted meanwhile
+            return Outcome.ok(); // the topic or partition was deleted meanwhile
         }
         PartitionImage before = topic.get().partitions().get(failed.partition());
         Optional<PartitionImage> after = Leadership.without(before, node, true, topicRules.of(topic.get(), image));
@@ -59,7 +59,7 @@ final class ReplicaFailures {
             return failed.readable() ? Outcome.ok() : emit(topic.get(), after.get(), draft);
         }
         return before.leader() == PartitionImage.NO_LEADER || (after.isEmpty() && before.leader() == node)
-                ? Outcome.ok() // no source to copy from; the node reports it again
+                ? Outcome.ok() // no other replica to copy from; the node will report the failure again
                 : emit(topic.get(), after.orElse(before).fencing(before), draft);
     }
 

@@ -153,8 +153,8 @@ public final class ReplicaIndex {
     }
 
     /**
-     * Starts the search at {@code from}, because a node is drained in partition order and its next replica is usually
-     * close.
+     * Returns true if the node has a replica of the topic. The search starts at partition {@code from}, because a node
+     * is drained in partition order and its next replica is usually close.
      */
     private static boolean hasReplica(TopicImage topic, int node, int from) {
         List<PartitionImage> partitions = topic.partitions();

@@ -11,12 +11,13 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * The time of each node's last heartbeat. It is not in the log: a new controller gives every node a full session, except those
- * that were recently suspected.
+ * The time of each node's last heartbeat. It is not in the log: a new controller gives every node a full session,
+ * except those that were recently suspected.
  *
- * <p>A node is silent after one session without a heartbeat. The session is shortened if the membership loses the node, and any
- * heartbeat restores it. It ends at once if the node's machine reports that the process has ended. A pause of the controller
- * (garbage collection, a suspended machine) does not count, because heartbeats may wait unread.
+ * <p>A node is silent after one session without a heartbeat. The session is shortened if the membership loses the node,
+ * and any heartbeat restores it. It ends at once if the node's host refuses connections, which shows that the process
+ * has ended. A pause of the controller (garbage collection, a suspended machine) does not count, because heartbeats may
+ * wait unread.
  */
 public final class Sessions {
 
@@ -57,7 +58,7 @@ public final class Sessions {
     /** Nodes that were registered when this node became the controller, and have sent no heartbeat since. */
     private final Set<Integer> unheard = new HashSet<>();
 
-    /** Nodes whose silence the controller has acted on. */
+    /** Nodes whose expired session the controller has already handled. */
     private final Set<Integer> expired = new HashSet<>();
 
     private long checkedMs;
@@ -143,7 +144,7 @@ public final class Sessions {
     }
 
     /**
-     * Ends the session of a node whose machine refuses connections. If the node still sends heartbeats, it is behind a
+     * Ends the session of a node whose host refuses connections. If the node still sends heartbeats, it is behind a
      * firewall. Further reports are then ignored, or it would be fenced and unfenced endlessly.
      */
     void ended(int node, long nowMs) {

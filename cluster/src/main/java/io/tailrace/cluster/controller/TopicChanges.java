@@ -72,7 +72,10 @@ final class TopicChanges {
         return new DeletedTopic(Optional.of(topic.get().name()), topic.get().id(), outcome);
     }
 
-    /** A topic that is named by both name and id counts as repeated. */
+    /**
+     * Returns the key for detecting repeated topics in a request: the topic's id if it exists. So a topic given once by
+     * name and once by id counts as repeated.
+     */
     private static Object identity(TopicRef ref, ClusterImage image) {
         return find(ref, image).<Object>map(TopicImage::id).orElse(ref);
     }

@@ -184,7 +184,7 @@ final class TopicCreation {
      *
      * @param before the topic's existing partitions
      */
-    @SuppressWarnings("ReferenceEquality") // images share unchanged objects
+    @SuppressWarnings("ReferenceEquality") // an unchanged part of the image is the same object
     Assignment place(ClusterImage image, Uuid topicId, List<PartitionImage> before, int count, int factor) {
         if (image.brokers() != nodes || image.brokerConfigs() != settings) {
             nodes = image.brokers();

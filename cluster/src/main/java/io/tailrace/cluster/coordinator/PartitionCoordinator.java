@@ -269,7 +269,7 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
         List<F> followUps = new ArrayList<>(unit.followUps());
         queue.drain().forEach(later -> followUps.addAll(later.followUps()));
         journal.rollBackTo(unit.journalStart());
-        // All waiting requests depend on state that is gone.
+        // Fail all waiting requests, because they may depend on the state that was just rolled back.
         refuseAll(clientError, effects);
         followUps.forEach(followUp ->
                 turn(nowMs, effects, (coordinator, turn) -> coordinator.onRefused(followUp, clientError, turn)));

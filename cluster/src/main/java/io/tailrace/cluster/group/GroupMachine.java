@@ -58,10 +58,16 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
     private final List<GroupKind> kinds = new ArrayList<>();
     private final ClassicKind classic;
 
-    /** The estimated heap of each live record that is not an offset. It measures all kinds of groups alike. */
+    /**
+     * The estimated heap size of each live record that is not an offset, by key. Counting records works for every kind
+     * of group.
+     */
     private final JournaledMap<ApiMessage, Long> recordBytes;
 
-    /** Consecutive offsets usually belong to one topic, so they share this instance to save heap. */
+    /**
+     * The topic id of the last applied offset. Consecutive offsets usually belong to one topic, so they share this
+     * instance to save heap.
+     */
     private Uuid lastTopicId = Uuid.ZERO_UUID;
 
     /**

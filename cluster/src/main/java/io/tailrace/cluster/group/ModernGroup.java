@@ -74,7 +74,10 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
     private final JournaledMap<String, M> members;
     private final JournaledMap<String, String> memberByInstance;
     private final JournaledMap<String, T> targets;
-    /** Not rolled back after a failed write, because it only affects the timing of the next assignment. */
+    /**
+     * When the target assignment was computed. It is not rolled back after a failed write, because it only affects the
+     * timing of the next assignment.
+     */
     private long targetMs;
 
     /**
@@ -92,7 +95,7 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
         this.targets = new JournaledMap<>(journal);
     }
 
-    // Mutators, called only when a record is applied.
+    // The setters below may be called only while a log record is applied.
 
     /** @param hash changes with the topics that the group reads */
     public void setEpoch(int next, long hash) {
@@ -133,8 +136,6 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
         }
         return removed;
     }
-
-    // Accessors.
 
     public int epoch() {
         return epoch.get();
@@ -191,8 +192,6 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
         return target == null ? noTarget : target;
     }
 
-    // Methods for offset and admin requests.
-
     @Override
     public String groupId() {
         return groupId;
@@ -244,8 +243,8 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
     }
 
     /**
-     * A member may commit with an older epoch, because its epoch changes while it works. Then each partition must have
-     * been assigned to it since that epoch (KIP-1251).
+     * Returns true if the member's epoch allows this commit. An older epoch is accepted, because the epoch changes
+     * while the member works, but only if the member has owned each partition since that epoch (KIP-1251).
      */
     private boolean mayCommit(M member, OffsetRequest.Commit commit) {
         return commit.generation() >= member.memberEpoch()

@@ -28,7 +28,10 @@ record OffsetDecisions(
      */
     private static final int TOMBSTONES_PER_STEP = 2_000;
 
-    /** Metadata up to this length may replace shorter metadata when memory is short. */
+    /**
+     * The metadata length up to which replacing an offset does not count as growth, so that the commit is accepted even
+     * when memory is short.
+     */
     private static final int SHORT_METADATA = 64;
 
     /** The follow-up that resumes an unfinished clean-up. */
@@ -82,7 +85,7 @@ record OffsetDecisions(
         turn.reply(ticket, new OffsetRequest.Dropped());
     }
 
-    /** Tombstones need not share a batch, so a group of any size can be removed. */
+    /** Writes the tombstone of one offset. Tombstones need not share a batch, so a group of any size can be removed. */
     private static void remove(String groupId, TopicPartition partition, Turn<GroupAnswer, GroupFollowUp> turn) {
         turn.persist(OffsetRecords.deleted(groupId, partition));
         turn.divide();
@@ -197,7 +200,7 @@ record OffsetDecisions(
         }
     }
 
-    /** Returns the number of tombstones. */
+    /** Removes the group's expired offsets, and returns the number of tombstones written. */
     private int expire(Group group, Turn<GroupAnswer, GroupFollowUp> turn) {
         List<TopicPartition> partitions = offsets.partitions(group.groupId());
         int removed = 0;

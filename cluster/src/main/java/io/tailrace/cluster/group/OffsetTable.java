@@ -36,7 +36,9 @@ public final class OffsetTable {
      */
     private static final int OFFSET_BYTES = 128;
 
-    /** A staged offset is in two maps. */
+    /**
+     * The estimated heap size of a staged offset. It is higher than that of a committed one, because it is in two maps.
+     */
     private static final int STAGED_OFFSET_BYTES = 3 * OFFSET_BYTES;
 
     private static final int STRING_BYTES = 48;
@@ -117,13 +119,13 @@ public final class OffsetTable {
         offsets.put(partition, offset);
     }
 
-    /** A character takes up to two bytes. */
+    /** Estimates the heap size of an offset's metadata, at two bytes per character. */
     private static long metadataBytes(CommittedOffset offset) {
         String metadata = offset.metadata();
         return metadata.isEmpty() ? 0 : STRING_BYTES + 2L * metadata.length();
     }
 
-    /** Also removes staged offsets, as Kafka does. */
+    /** Removes a committed offset. It also removes the partition's staged offsets, as Kafka does. */
     private void remove(String groupId, TopicPartition partition) {
         JournaledMap<TopicPartition, CommittedOffset> offsets = committed.get(groupId);
         if (offsets != null) {
@@ -153,7 +155,7 @@ public final class OffsetTable {
         }
         List<String> groups = new ArrayList<>();
         for (Staged key : List.copyOf(mine.keys())) {
-            CommittedOffset offset = mine.remove(key); // releases its share of the heap estimate
+            CommittedOffset offset = mine.remove(key); // removing each entry lowers the heap estimate
             unstaged(key);
             if (commit && offset != null) {
                 put(key.groupId(), key.partition(), offset);

@@ -18,7 +18,10 @@ public final class LateSyncs {
 
     private LateSyncs() {}
 
-    /** Only a topic's own configuration counts: there is no default for all topics. */
+    /**
+     * Returns true if the topic enables late syncs. Only its own configuration counts: there is no cluster-wide
+     * default.
+     */
     public static boolean isOn(Map<String, String> topicConfigs) {
         String value = topicConfigs.get(KEY);
         return value != null && Boolean.parseBoolean(value.strip());

@@ -23,10 +23,16 @@ public record MirrorState(String source, long switchedAt) {
     /** The value of {@link #switchedAt} before the switch. */
     public static final long FOLLOWING = -1;
 
-    /** Holds the settings of the cluster's mirror. No request of Kafka's protocol can name it, because a node's name is a number. */
+    /**
+     * The config resource that holds the settings of the cluster's mirror. No Kafka request can address it, because
+     * real broker resources have numeric names.
+     */
     public static final ConfigTarget SETTINGS = new ConfigTarget(ConfigTarget.Kind.BROKER, "mirror");
 
-    /** Holds the mirror's findings that must survive a restart. Releases that do not know it keep it unread. */
+    /**
+     * The config resource that holds the mirror's state that must survive a restart. Earlier releases keep it without
+     * reading it.
+     */
     public static final ConfigTarget MARKS = new ConfigTarget(ConfigTarget.Kind.BROKER, "mirror-marks");
 
     /** Nodes that can mirror report level 1 or more of this feature. It is never finalized. */

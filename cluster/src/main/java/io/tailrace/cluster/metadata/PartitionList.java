@@ -54,7 +54,7 @@ final class PartitionList extends AbstractList<PartitionImage> implements Random
     }
 
     /** Visits the indexes at which two lists hold different objects. Skips the chunks that they share. */
-    @SuppressWarnings("ReferenceEquality") // images share unchanged objects
+    @SuppressWarnings("ReferenceEquality") // an unchanged part of the image is the same object
     static void differences(
             List<PartitionImage> before, List<PartitionImage> now, TopicDifference.PartitionVisitor visitor) {
         int maxSize = Math.max(before.size(), now.size());

@@ -11,7 +11,10 @@ package io.tailrace.cluster.share;
  */
 record InFlight(long first, long last, DeliveryState state, int deliveries, String holder, long untilMs, long sinceMs) {
 
-    /** The records are not delivered until {@link KeyOrder} releases them. */
+    /**
+     * The delivery time of records that wait for an earlier record with the same key. They are not delivered until
+     * {@link KeyOrder} unblocks them.
+     */
     static final long BLOCKED_BY_KEY = Long.MAX_VALUE;
 
     static InFlight unheld(long first, long last, DeliveryState state, int deliveries) {
@@ -26,7 +29,7 @@ record InFlight(long first, long last, DeliveryState state, int deliveries, Stri
         return state == DeliveryState.ACQUIRED && holder.equals(member);
     }
 
-    /** Returns true if they may be delivered now. */
+    /** Returns true if these records may be delivered now. */
     boolean isReady() {
         return state == DeliveryState.AVAILABLE && untilMs == 0;
     }

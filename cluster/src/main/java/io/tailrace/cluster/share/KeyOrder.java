@@ -68,7 +68,10 @@ final class KeyOrder {
         beingWritten = new ArrayList<>();
     }
 
-    /** The pending state is written. Returns the records that may be delivered now. */
+    /**
+     * Called when the state write that began with {@link #writing} is durable. Returns the offsets of the records that
+     * are now unblocked.
+     */
     List<Long> written() {
         List<Long> next = new ArrayList<>();
         for (Long offset : beingWritten) {
@@ -85,7 +88,8 @@ final class KeyOrder {
             }
         }
         beingWritten = new ArrayList<>();
-        // If a released record is already finished, its successor is released by the next write.
+        // An unblocked record may already be finished. The next record of its key is then unblocked after the next
+        // state write, which makes that durable.
         return next;
     }
 }

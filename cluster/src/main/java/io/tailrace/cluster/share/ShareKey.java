@@ -9,7 +9,7 @@ import org.apache.kafka.common.Uuid;
 /** Identifies a share-partition: one partition as read by one group. */
 public record ShareKey(String groupId, Uuid topicId, int partition) {
 
-    /** A group id may contain colons. */
+    /** The text form {@code GROUP:TOPIC ID:PARTITION}. The group id may itself contain colons. */
     private static final Pattern TEXT = Pattern.compile("(.+):([\\w-]{22}):(\\d{1,9})", Pattern.DOTALL);
 
     /** Parses {@code GROUP:TOPIC ID:PARTITION}, the key format of FindCoordinator. Returns empty for any other text. */
@@ -21,7 +21,7 @@ public record ShareKey(String groupId, Uuid topicId, int partition) {
                 : Optional.empty();
     }
 
-    /** Returns the partition of {@code __share_group_state} that keeps it, as Kafka computes it. */
+    /** Returns the partition of {@code __share_group_state} that stores this key's state, as Kafka computes it. */
     public int home(int partitionCount) {
         return ((groupId + ":" + topicId + ":" + partition).hashCode() & Integer.MAX_VALUE) % partitionCount;
     }

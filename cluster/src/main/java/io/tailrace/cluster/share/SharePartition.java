@@ -34,7 +34,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SharePartition {
 
-    /** The saved state of about 50,000 ranges fits into one record. Members may split ranges that they hold when the limit is reached. */
+    /**
+     * No new records are delivered above this number of ranges. It is well below the 50,000 whose saved state fits into
+     * one log record, because members may still split the ranges that they hold.
+     */
     static final int MAX_RANGES = 20_000;
 
     private final InFlightRanges ranges = new InFlightRanges();

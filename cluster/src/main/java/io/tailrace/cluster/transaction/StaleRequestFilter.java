@@ -54,7 +54,10 @@ final class StaleRequestFilter {
         return false;
     }
 
-    /** A request of this connection began or ended a transaction, so earlier responses on other connections no longer count. */
+    /**
+     * Records that a request on this connection began or ended a transaction. Earlier responses on other connections
+     * then no longer count.
+     */
     void turned(String transactionalId, long connectionId) {
         ArrayDeque<Long> only = new ArrayDeque<>(1);
         only.add(connectionId);

@@ -66,8 +66,8 @@ record TransactionEnd(Ended answer, @Nullable Transaction next, boolean commitsN
         if (end.commit()) {
             return new TransactionEnd(Ended.refused(Errors.INVALID_TXN_STATE), null, true);
         }
-        // Nothing was written, so no markers are needed. Rejected batches must not arrive late, in the next
-        // transaction.
+        // An abort of an empty transaction needs no markers. The epoch is still raised, so that batches that were
+        // rejected cannot arrive late and join the next transaction.
         return decided(
                 known.endingWithNextEpoch(false, end.freshProducerId(), nowMs).ended(nowMs));
     }

@@ -69,7 +69,7 @@ public final class TransactionMachine
     private final TransactionRules rules;
     private final JournaledMap<String, Transaction> transactions;
 
-    // Soft state.
+    // The fields below are not replicated.
 
     /**
      * Each producer's id and epoch before its last InitProducerId. A retry after a lost response carries them again.
@@ -91,7 +91,10 @@ public final class TransactionMachine
                         + (long) PARTITION_BYTES * it.partitions().size());
     }
 
-    /** Open transactions always continue: they end by themselves, and then free their partitions. */
+    /**
+     * Only the first request of a new transactional id counts as growth. Open transactions are never rejected for lack
+     * of memory, since they end by themselves and then free it.
+     */
     @Override
     public Growth growth(TransactionRequest request) {
         return request instanceof Begin begin && !transactions.containsKey(begin.transactionalId())
@@ -210,7 +213,8 @@ public final class TransactionMachine
             return Errors.NONE;
         }
         if (!goesOn && !timely) {
-            return Errors.CONCURRENT_TRANSACTIONS; // else a late request would open a transaction that never ends
+            // Otherwise a delayed request could open a transaction that never ends.
+            return Errors.CONCURRENT_TRANSACTIONS;
         }
         Transaction wider = known.with(add.partitions(), turn.nowMs());
         turn.persist(TransactionRecords.written(wider));
@@ -320,7 +324,7 @@ public final class TransactionMachine
         if (known.status().isEnding()) {
             decided.remove(told.transactionalId());
             if (!waiting.isAwaited(told.transactionalId())) {
-                turn.noHurry(); // without this record, the markers are only written again
+                turn.noHurry(); // no hurry: if this record is lost, the markers are just written again
             }
             turn.persist(TransactionRecords.written(known.ended(turn.nowMs())));
             turn.cancelTimer(new WaitingAdds.WaitTimeout(told.transactionalId()));
@@ -352,7 +356,10 @@ public final class TransactionMachine
         turn.setTimer(OwnTimer.EXPIRE, rules.expiryCheckMs());
     }
 
-    /** The timer is not cancelled when the transaction ends, because that write may still be rejected. */
+    /**
+     * Starts the transaction's timeout. The timer is not cancelled when the transaction ends, because that write may
+     * still be rejected.
+     */
     private static void setTimeout(Transaction transaction, Turn<TransactionAnswer, Decided> turn) {
         turn.setTimer(
                 new Timeout(transaction.transactionalId()),
@@ -380,7 +387,7 @@ public final class TransactionMachine
         }
     }
 
-    /** Returns false if more ids may have expired. */
+    /** Removes a limited number of expired transactional ids. Returns false if more may remain. */
     private boolean expire(Turn<TransactionAnswer, Decided> turn) {
         int expired = 0;
         for (Transaction transaction : sorted(transactions.values())) {

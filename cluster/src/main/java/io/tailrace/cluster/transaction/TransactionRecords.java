@@ -24,7 +24,10 @@ public final class TransactionRecords implements CoordinatorRecordCodec.Types {
     /** The value version for a producer that keeps its id and epoch. */
     private static final short PLAIN = 0;
 
-    /** The value version with tagged fields, for all other cases. Every release can read it. */
+    /**
+     * The value version with tagged fields. It is written when the producer's id or epoch changes between transactions.
+     * Every release can read it.
+     */
     private static final short TAGGED = 1;
 
     /** Kafka's transaction version for the protocol with one epoch per transaction. */

@@ -14,10 +14,10 @@ public sealed interface TransactionRequest {
     sealed interface Protocol {
 
         /**
-         * Transactions of one producer share its epoch (KIP-98). They can be distinguished only because a client waits for each
-         * response before its next request: see {@link StaleRequestFilter}.
+         * Transactions of one producer share its epoch (KIP-98). They can be distinguished only because a client waits
+         * for each response before its next request: see {@link StaleRequestFilter}.
          *
-         * @param connectionId by which the request came
+         * @param connectionId the connection on which the request arrived
          */
         record SharedEpoch(long connectionId) implements Protocol {}
 

@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.function.IntPredicate;
 
 /**
- * Chooses the partitions of a topic that move to joining nodes. Each pair of nodes passes over the giver's partitions once, so the
- * cost grows with the topic's size and not with its square.
+ * Chooses the partitions of a topic that move to joining nodes. The giving node's partitions are scanned once for each
+ * receiving node, so the cost grows with the topic's size and not with its square.
  */
 final class Candidates {
 
@@ -57,8 +57,9 @@ final class Candidates {
     }
 
     /**
-     * Returns the partition whose other nodes share the fewest partitions with the taker. Nodes that join together would otherwise
-     * get the same partitions, and could not take over from each other when one of them leaves.
+     * Returns the best partition to move from {@code giver} to {@code taker}: the one whose other nodes share the
+     * fewest partitions with the taker. Nodes that join together would otherwise get the same partitions, and could not
+     * take over from each other when one of them leaves.
      *
      * @param leads whether the giver is the partition's preferred leader
      * @param isMovable once false for a partition, it must stay false

@@ -57,7 +57,11 @@ public final class HotLeaders {
                 config.internalTopics().stream().map(InternalTopic::name).collect(Collectors.toSet());
     }
 
-    /** @param nodes that may lead */
+    /**
+     * Moves leaders away from the nodes with too much traffic.
+     *
+     * @param nodes the nodes that may lead
+     */
     public void balance(List<Integer> nodes, long nowMs, Draft draft) {
         movedMs.values().removeIf(whenMs -> nowMs - whenMs >= REST_MS);
         if (nodes.size() < 2 || loads.areAwaited(draft.image())) {

@@ -78,7 +78,7 @@ public final class MoveMeter {
 
     private long secondsLeft(long nowMs, long work) {
         if (!samples.isEmpty() && work > samples.getLast().work()) {
-            samples.clear(); // new moves invalidate the rate
+            samples.clear(); // new moves were added, so the old samples no longer show the rate
         }
         samples.add(new Sample(nowMs, work));
         if (samples.size() > SAMPLES) {

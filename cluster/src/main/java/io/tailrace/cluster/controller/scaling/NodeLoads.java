@@ -40,8 +40,8 @@ public final class NodeLoads {
     private final Set<Integer> unheard = new HashSet<>();
 
     /**
-     * By node: the first measurement ({@link NodeLoad#looks}) that includes the partitions that it has newly begun to
-     * lead; 0 until its next report.
+     * By node: the number of the first measurement ({@link NodeLoad#looks}) that will include its newly led partitions;
+     * 0 until its next report arrives.
      */
     private final Map<Integer, Long> awaitedLooks = new HashMap<>();
 
@@ -49,8 +49,9 @@ public final class NodeLoads {
     private final Set<Uuid> busy = new HashSet<>();
 
     /**
-     * By node: the partitions that moved there, each with the first measurement that includes it, or 0 while it is
-     * copied. Many small ones may arrive between two reports.
+     * By node: the partitions that were moved there and are missing from its reported disk usage. Each maps to the
+     * number of the first measurement that will include it, or to 0 while it is being copied. Many small partitions may
+     * arrive between two reports.
      */
     private final Map<Integer, Map<TopicPartition, Long>> arrivals = new HashMap<>();
 
@@ -79,7 +80,8 @@ public final class NodeLoads {
             if (broker.active()) {
                 unheard.add(broker.id());
             } else {
-                awaitedLooks.put(broker.id(), 0L); // it may return to lead partitions that have no leader now
+                // When the node returns, it may lead partitions that have no leader now.
+                awaitedLooks.put(broker.id(), 0L);
             }
         }
         topics.clear();
@@ -160,8 +162,8 @@ public final class NodeLoads {
     }
 
     /**
-     * Returns true if an active node has not reported everything yet: no move is planned before. If such a node goes
-     * away, the new leaders of its partitions have to report their sizes.
+     * Returns true if an active node has not reported all its sizes yet. No move is planned until then. If such a node
+     * goes away, the new leaders of its partitions must report their sizes.
      */
     boolean areAwaited(ClusterImage image) {
         if (unheard.removeIf(node -> !isActive(node, image))) {

@@ -154,7 +154,7 @@ public final class ReplicaMoves {
     }
 
     /** Starts the moves that can begin now. */
-    public @SuppressWarnings("ReferenceEquality") // images share unchanged objects
+    public @SuppressWarnings("ReferenceEquality") // an unchanged part of the image is the same object
     void proceed(Draft draft) {
         ClusterImage image = draft.image();
         if (image.brokers().size() < 2) {
@@ -191,7 +191,10 @@ public final class ReplicaMoves {
                 : image.topic(List.copyOf(internalTopics.keySet()).get(next - index.size()));
     }
 
-    /** Returns true if the next topic may follow: no move of this one waits for room. */
+    /**
+     * Starts the topic's moves that can begin now. Returns true if none is left waiting, so that the next topic can be
+     * planned.
+     */
     private boolean move(TopicImage topic, ScalingNodes nodes, Draft draft) {
         MoveQueue planned = queue != null && queue.hasMovesOf(topic) ? queue : plan(topic, nodes, draft);
         queue = planned;

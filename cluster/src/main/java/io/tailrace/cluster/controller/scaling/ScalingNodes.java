@@ -19,9 +19,11 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * The nodes of a cluster as {@link ReplicaMoves} sees them: which may take replicas, which must lose theirs, and how many each has.
+ * The nodes of a cluster as {@link ReplicaMoves} sees them: which may take replicas, which must lose theirs, and how
+ * many each has.
  *
- * <p>The broker setting {@value #KEY} says how a node takes part in scaling. Every release accepts it, so no metadata record is new.
+ * <p>The broker setting {@value #KEY} says how a node takes part in scaling. It is a setting rather than a new metadata
+ * record type, so that earlier releases can still read the log.
  */
 public final class ScalingNodes {
 
@@ -82,7 +84,7 @@ public final class ScalingNodes {
             boolean active = broker.active() && !stopping.contains(node);
             if (settings.containsKey(STATELESS)) {
                 if (index.staying(node) > 0) {
-                    leaving.add(node); // it has replicas from before it became stateless
+                    leaving.add(node); // a stateless node gives up the replicas that it had before
                 }
                 continue;
             }
@@ -141,7 +143,7 @@ public final class ScalingNodes {
         return takers;
     }
 
-    /** Returns the nodes that will take replicas when they are back, as after a restart. */
+    /** Returns the nodes that are down for now, as during a restart, and will take replicas when they return. */
     Set<Integer> away() {
         return away;
     }

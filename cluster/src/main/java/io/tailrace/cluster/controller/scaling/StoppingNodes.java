@@ -26,8 +26,8 @@ import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Lets nodes that stop at the same time wait for each other: without the node, a partition would have fewer replicas in
- * sync than {@code min.insync.replicas}, or the metadata log no majority.
+ * Makes a stopping node wait while it is needed: if without it a partition would have fewer in-sync replicas than
+ * {@code min.insync.replicas}, or the metadata log would lose its majority.
  *
  * <pre>
  * time since the node asked   | while it is needed
@@ -83,7 +83,7 @@ public final class StoppingNodes {
         return sinceMs.keySet();
     }
 
-    /** The node does not want to stop, or has stopped. */
+    /** Forgets a node that no longer wants to stop, or has stopped. */
     public void forget(int node) {
         sinceMs.remove(node);
     }
@@ -150,8 +150,9 @@ public final class StoppingNodes {
     }
 
     /**
-     * Returns the partition's target with an active node in the place of one that is away. Empty if there is no such node, if it
-     * copies enough already, or if a running move will bring another replica into sync.
+     * Returns the partition's new replica list, with an active node in place of one that is down. Returns empty if no
+     * node can stand in, if that node is already copying its maximum, or if a running move will bring another replica
+     * into sync.
      */
     private static Optional<List<Integer>> standIn(TopicImage topic, PartitionImage partition, ScalingNodes nodes) {
         List<Integer> target = ReassignmentChanges.target(partition);

@@ -275,7 +275,7 @@ final class TopicMoves {
                 fuller.add(load);
             }
         }
-        // The fullest node nearly always has a replica to give, so the others are not sorted.
+        // Pick the fullest node each time instead of sorting, because it nearly always has a replica to give.
         while (!fuller.isEmpty()) {
             Load fullest = Collections.max(fuller);
             int giver = fullest.node();

@@ -12,7 +12,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 
 /**
- * The next vote in the metadata log that passes from one node to another.
+ * The next change of the metadata log's voters: one node gives up its vote, and usually another gets it.
  *
  * <p>Nodes that leave or are lost hand their votes to nodes that stay. A node that joins takes the vote of one with a
  * higher id: container platforms remove the highest ones first. A node that stops hands over its vote if the log would
@@ -22,7 +22,7 @@ import java.util.Set;
  */
 public record VoteMove(OptionalInt to, int from) {
 
-    /** A node that the leader has not heard of for so long gets no vote. */
+    /** A node gets no vote if the leader has not heard from it for this long. */
     private static final long SILENCE_MS = 5_000;
 
     /**

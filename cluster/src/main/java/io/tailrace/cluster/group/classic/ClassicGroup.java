@@ -63,8 +63,6 @@ final class ClassicGroup implements Group {
         this.snapshot = new JournaledCell<>(journal, Optional.empty());
     }
 
-    // Replicated state.
-
     Optional<ClassicSnapshot> snapshot() {
         return snapshot.get();
     }
@@ -149,8 +147,6 @@ final class ClassicGroup implements Group {
                         .toList());
     }
 
-    // State and generation.
-
     ClassicState state() {
         return state;
     }
@@ -168,8 +164,8 @@ final class ClassicGroup implements Group {
     }
 
     /**
-     * Returns true if the members are from another cluster, and none has named its generation yet. Other groups have no
-     * protocol before generation 1.
+     * Returns true if the members were imported from another cluster, and none has sent its generation yet. Only such a
+     * group has a protocol in generation 0.
      */
     boolean lacksGeneration() {
         return generation == 0 && protocolName != null;
@@ -230,8 +226,6 @@ final class ClassicGroup implements Group {
         return false;
     }
 
-    // Protocols.
-
     /**
      * Returns true if a client may be a member: its protocol type is the group's, and all members know one of its
      * protocols.
@@ -272,8 +266,6 @@ final class ClassicGroup implements Group {
         }
         return elected;
     }
-
-    // Members.
 
     Collection<ClassicMember> members() {
         return members.values();
@@ -361,8 +353,8 @@ final class ClassicGroup implements Group {
     }
 
     /**
-     * Returns true if all members have joined, including those that have only got their id yet. A group without members
-     * does not wait for these.
+     * Returns true if all members have joined, including new ones that have only been given their id so far. A group
+     * without members does not wait for those.
      */
     boolean everyoneJoined() {
         return members.isEmpty()
@@ -415,8 +407,6 @@ final class ClassicGroup implements Group {
     void setStoringAssignment(boolean storing) {
         storingAssignment = storing;
     }
-
-    // Methods for offset and admin requests.
 
     @Override
     public String groupId() {

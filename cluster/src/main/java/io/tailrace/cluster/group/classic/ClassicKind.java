@@ -49,7 +49,10 @@ public final class ClassicKind implements GroupKind {
     /** The follow-up for the write of this generation's assignment. */
     record AssignmentStored(String groupId, int generation) implements GroupFollowUp {}
 
-    /** A migration removed the classic group. If the log refuses that, the group continues. */
+    /**
+     * The follow-up for a migration's removal of the classic group. If that write is rejected, the classic group
+     * continues.
+     */
     record Released(String groupId) implements GroupFollowUp {}
 
     private final GroupRules rules;

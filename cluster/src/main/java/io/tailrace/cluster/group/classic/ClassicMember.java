@@ -78,7 +78,7 @@ final class ClassicMember {
         return protocols.stream().filter(known -> known.name().equals(protocol)).findFirst();
     }
 
-    /** Returns the first protocol in its list that every member knows. */
+    /** Returns this member's most preferred protocol among the candidates, which every member supports. */
     Optional<String> vote(List<String> candidates) {
         return protocols.stream()
                 .map(ClassicProtocol::name)
@@ -156,7 +156,7 @@ final class ClassicMember {
         assignment = bytes;
     }
 
-    /** Returns true if its connection closed, and no request came since. */
+    /** Returns true if the member's connection has closed, and the member has sent no request since. */
     boolean isDisconnected() {
         return disconnected;
     }

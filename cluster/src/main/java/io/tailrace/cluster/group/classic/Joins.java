@@ -126,8 +126,9 @@ record Joins(GroupRules rules, Rebalances rebalances) {
         boolean answered =
                 switch (group.state()) {
                     case COMPLETING_REBALANCE -> unchanged;
-                    // The leader starts a rebalance by joining again, because it knows of changes such as new
-                    // partitions. Any member from another cluster may be the leader.
+                    // A leader that rejoins always starts a rebalance, because it knows of changes such as new
+                    // partitions. In a group imported from another cluster the leader is unknown, so any member that
+                    // rejoins does.
                     case STABLE -> unchanged && !leader && group.leader() != null;
                     case EMPTY, PREPARING_REBALANCE -> false;
                 };

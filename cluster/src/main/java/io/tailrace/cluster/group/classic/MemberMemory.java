@@ -36,8 +36,7 @@ final class MemberMemory {
             bytes += MEMBER_BYTES + memberId.length();
         }
         for (ClassicMember member : group.members()) {
-            bytes += MEMBER_BYTES
-                    + 2L * member.memberId().length(); // the id starts with the client id, which is also stored
+            bytes += MEMBER_BYTES + 2L * member.memberId().length(); // twice, for the stored client id
             for (ClassicProtocol protocol : member.protocols()) {
                 bytes += PROTOCOL_BYTES + protocol.name().length() + protocol.metadata().length;
             }

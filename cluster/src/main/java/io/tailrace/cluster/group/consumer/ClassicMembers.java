@@ -273,7 +273,10 @@ record ClassicMembers(
         return response;
     }
 
-    /** The member's next heartbeat restores its session timeout. */
+    /**
+     * Handles a closed connection: shortens the session timer of a dynamic classic member to the grace period. The
+     * member's next heartbeat restores the full session timeout.
+     */
     private AdminRequest.Done disconnected(
             ConsumerGroup group, MemberDisconnected gone, Turn<GroupAnswer, GroupFollowUp> turn) {
         ConsumerMember member = group.member(gone.memberId());

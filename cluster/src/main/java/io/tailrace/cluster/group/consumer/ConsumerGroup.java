@@ -42,7 +42,7 @@ final class ConsumerGroup extends ModernGroup<ConsumerMember, NavigableSet<Parti
         this.holders = new JournaledMap<>(journal);
     }
 
-    // Mutators, called only when a record is applied.
+    // The setters below may be called only while a log record is applied.
 
     void setHasPartitionMetadata(boolean has) {
         hasPartitionMetadata.set(has);
@@ -99,8 +99,6 @@ final class ConsumerGroup extends ModernGroup<ConsumerMember, NavigableSet<Parti
             regexes.put(regex, resolved);
         }
     }
-
-    // Accessors.
 
     boolean hasPartitionMetadata() {
         return hasPartitionMetadata.get();
@@ -209,8 +207,6 @@ final class ConsumerGroup extends ModernGroup<ConsumerMember, NavigableSet<Parti
         }
         return Assignors.find(elected).orElse(Assignors.DEFAULT);
     }
-
-    // Methods for offset and admin requests.
 
     @Override
     public GroupType type() {

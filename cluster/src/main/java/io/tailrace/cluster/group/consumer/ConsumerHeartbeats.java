@@ -189,7 +189,10 @@ record ConsumerHeartbeats(GroupTable groups, ConsumerRebalance rebalance, Migrat
         return groups.find(groupId, ConsumerGroup.class).orElseThrow();
     }
 
-    /** An empty group of another kind is removed. A classic group with members becomes a consumer group. */
+    /**
+     * Makes the group id available for a consumer group. An empty group of another kind is removed; a classic group
+     * with members is converted.
+     */
     private void makeRoom(@Nullable Group existing, Turn<GroupAnswer, GroupFollowUp> turn) {
         if (existing == null || existing instanceof ConsumerGroup) {
             return;

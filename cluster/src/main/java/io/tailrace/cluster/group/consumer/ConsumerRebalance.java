@@ -43,7 +43,10 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
      */
     private static final int DEFAULT_REBALANCE_TIMEOUT_MS = 300_000;
 
-    /** Limits a rebalancing group of any size to 500 heartbeats per second. */
+    /**
+     * The heartbeat interval during a rebalance is at least this long per member. This limits a group of any size to
+     * 500 heartbeats per second.
+     */
     private static final int MIN_INTERVAL_MS_PER_MEMBER = 2;
 
     private static final int SPREAD_STEPS = 64;
@@ -296,9 +299,9 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
      * Returns the heartbeat interval that a member of the consumer protocol gets in each response (KIP-848).
      *
      * <p>Members learn of changes only in responses to heartbeats. With one fixed interval, moving a partition takes
-     * two of them. So during a rebalance the interval is half of the time since the target assignment was made. No
-     * member waits for more than half as long again as the rebalance has taken, each change costs a member about a
-     * dozen more heartbeats, and a slow rebalance soon has the normal interval.
+     * two of them. So during a rebalance the interval is half of the time since the target assignment was made. This
+     * adds at most 50% to the time that the rebalance has taken so far. Each change costs a member about a dozen extra
+     * heartbeats, and a slow rebalance soon returns to the normal interval.
      *
      * <p>The interval is up to a quarter shorter, depending on the member id, so that members that joined together do
      * not send heartbeats together. {@link UniformAssignor} moves partitions of members with early heartbeats first.

@@ -179,7 +179,10 @@ final class ConsumerRecords {
         return topics;
     }
 
-    /** Brokers before 4.2 wrote no assignment epochs; the member epoch is the fallback. */
+    /**
+     * Reads a member's partitions with the epoch in which it got each. Kafka before 4.2 stored no such epochs, so the
+     * member epoch is the fallback.
+     */
     private static NavigableMap<PartitionId, Integer> partitions(
             List<ConsumerGroupCurrentMemberAssignmentValue.TopicPartitions> topics, int memberEpoch) {
         NavigableMap<PartitionId, Integer> held = new TreeMap<>();

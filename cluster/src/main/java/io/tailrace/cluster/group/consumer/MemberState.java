@@ -9,7 +9,7 @@ enum MemberState {
     UNREVOKED_PARTITIONS(1),
     /** The member has the target epoch, but waits for other members to release some of its partitions. */
     UNRELEASED_PARTITIONS(2),
-    /** Written by a later release. */
+    /** A state that a later release wrote and that this one does not know. */
     UNKNOWN(127);
 
     private final byte code;

@@ -58,8 +58,6 @@ final class Migration {
         return classic;
     }
 
-    // Upgrade.
-
     /**
      * Returns the reason why this member cannot join this group, which is not empty and not a consumer group; null if
      * the group can be upgraded.
@@ -96,7 +94,7 @@ final class Migration {
         return roster.members().size() + (grows ? 1 : 0) > rules.maxSize() ? members.full() : null;
     }
 
-    /** Uses the same error code and message as Kafka. */
+    /** Returns the error for a classic group that cannot be upgraded, with the same code and message as in Kafka. */
     private static Refusal notUpgradable(Group group, String reason) {
         return new Refusal(
                 Errors.GROUP_ID_NOT_FOUND,
@@ -191,8 +189,6 @@ final class Migration {
         }
         return holdings;
     }
-
-    // Downgrade.
 
     /** Returns true if the group becomes a classic one when these members leave. */
     boolean downgrades(ConsumerGroup group, Set<String> leaving) {

@@ -40,7 +40,7 @@ final class RangeAssignor implements Assignor {
                     .toList();
             for (int i = 0; i < subscribers.size(); i++) {
                 NavigableSet<PartitionId> range = new TreeSet<>();
-                // The first (count mod n) ranges are one longer.
+                // With n subscribers, the first (count mod n) of them get one more partition.
                 int from = start(i, count, subscribers.size());
                 int to = start(i + 1, count, subscribers.size());
                 for (int partition = from; partition < to; partition++) {

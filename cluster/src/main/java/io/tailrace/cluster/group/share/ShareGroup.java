@@ -29,7 +29,9 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
 
     private final JournaledCell<SharedTopics> topics;
 
-    /** No other node is asked to prepare partitions before this monotonic time. Not replicated. */
+    /**
+     * The monotonic time until which a running initialization of partition state blocks another one. Not replicated.
+     */
     private long preparingUntilMs;
 
     /** The last state epoch handed out. Not replicated. */
@@ -40,7 +42,7 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
         this.topics = new JournaledCell<>(journal, SharedTopics.NONE);
     }
 
-    // Mutators, called only when a record is applied.
+    // The setters below may be called only while a log record is applied.
 
     void setTopics(SharedTopics next) {
         topics.set(next);
@@ -62,8 +64,6 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
         ShareMember known = member(memberId);
         return known == null ? ShareMember.unknown(memberId) : known;
     }
-
-    // State that is not replicated.
 
     /** Returns true if the caller should prepare the partitions, and false if a preparation is already running. */
     boolean beginPreparation(long steadyMs) {
@@ -87,8 +87,6 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
         preparingUntilMs = 0;
     }
 
-    // Accessors.
-
     SharedTopics topics() {
         return topics.get();
     }
@@ -98,8 +96,6 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
         anyOrder().forEach(member -> names.addAll(member.topicNames()));
         return names;
     }
-
-    // Methods for offset and admin requests.
 
     @Override
     public GroupType type() {
@@ -111,7 +107,7 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
         return isEmpty() ? "Empty" : "Stable";
     }
 
-    /** The share coordinator stores the group's positions, and they would be lost if the group expired. */
+    /** Returns true: the group must not expire, because its positions at the share coordinator would be lost. */
     @Override
     public boolean outlivesItsOffsets() {
         return true;

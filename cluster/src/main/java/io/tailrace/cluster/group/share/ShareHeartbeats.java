@@ -47,7 +47,9 @@ import org.jspecify.annotations.Nullable;
  */
 record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, MemberChecks members) {
 
-    /** A partition that was added to an already subscribed topic is read from its first record. */
+    /**
+     * The start offset for a partition that is added to an already subscribed topic: it is read from its first record.
+     */
     private static final long FIRST_OFFSET = 0;
 
     private static final long UNDECIDED = -1;

@@ -28,7 +28,7 @@ record MemberMetadata(
         @Nullable Endpoint endpoint,
         SortedMap<String, String> tags) {
 
-    /** The traits of a new member before its first heartbeat is applied. */
+    /** The metadata of a new member before its first heartbeat is applied. */
     static final MemberMetadata NONE =
             new MemberMetadata(null, null, "", "", -1, -1, "", null, Collections.emptySortedMap());
 
@@ -38,7 +38,7 @@ record MemberMetadata(
 
     record Endpoint(String host, int port) {}
 
-    /** These traits with the changes of a heartbeat; the same object if there are none. */
+    /** Returns this metadata with the changes of a heartbeat; the same object if there are none. */
     MemberMetadata updated(Heartbeat beat) {
         StreamsGroupHeartbeatRequestData request = beat.request();
         SortedMap<String, String> nextTags = tags;

@@ -36,7 +36,7 @@ final class StreamsGroup extends ModernGroup<StreamsMember, NavigableMap<TaskId,
         this.holders = new JournaledMap<>(journal);
     }
 
-    // Mutators, called only when a record is applied.
+    // The setters below may be called only while a log record is applied.
 
     void setEpoch(GroupEpoch next) {
         setEpoch(next.epoch(), next.metadataHash());
@@ -68,7 +68,10 @@ final class StreamsGroup extends ModernGroup<StreamsMember, NavigableMap<TaskId,
         soft.forgetEndpoints();
     }
 
-    /** Compaction may have removed the member's other records before. */
+    /**
+     * Applies the tombstone of a member's assignment. The member may be unknown, because compaction may have removed
+     * its other records.
+     */
     void removeAssignment(String memberId) {
         StreamsMember before = member(memberId);
         if (before != null) {
@@ -104,8 +107,6 @@ final class StreamsGroup extends ModernGroup<StreamsMember, NavigableMap<TaskId,
         return having == null ? Map.of() : having;
     }
 
-    // Accessors.
-
     GroupEpoch groupEpoch() {
         return groupEpoch.get();
     }
@@ -131,8 +132,6 @@ final class StreamsGroup extends ModernGroup<StreamsMember, NavigableMap<TaskId,
                             || other.traits().processId().equals(member.traits().processId()));
         });
     }
-
-    // Methods for offset and admin requests.
 
     @Override
     public GroupType type() {

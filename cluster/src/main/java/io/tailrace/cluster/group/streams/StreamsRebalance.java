@@ -36,7 +36,10 @@ import org.jspecify.annotations.Nullable;
  */
 record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topics) {
 
-    /** Members have epoch 1 until the first assignment, so that assignment needs a greater epoch. */
+    /**
+     * The epoch of a new group. Members have epoch 1 until the first assignment, so that assignment needs a greater
+     * one.
+     */
     private static final int FIRST_EPOCH = 2;
 
     private static final Topology NO_TOPOLOGY = new Topology(-1, List.of());
@@ -49,7 +52,10 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
     private static final int DEFAULT_REBALANCE_TIMEOUT_MS = 300_000;
     /** The shortest heartbeat interval during a rebalance. */
     private static final int MIN_INTERVAL_MS = 100;
-    /** Limits a rebalancing group of any size to 500 heartbeats per second. */
+    /**
+     * The heartbeat interval during a rebalance is at least this long per member. This limits a group of any size to
+     * 500 heartbeats per second.
+     */
     private static final int MIN_INTERVAL_MS_PER_MEMBER = 2;
 
     /** Resolves the topology against the current topics. */

@@ -58,7 +58,11 @@ final class StreamsSoftState {
         return description;
     }
 
-    /** @param reported null if it is too long, so that no other member is asked for it */
+    /**
+     * Stores the topology description that a member has sent.
+     *
+     * @param reported null if it was too long; no other member is asked for it then
+     */
     void noteDescription(@Nullable TopologyDescription reported) {
         description = reported;
         isDescribed = true;

@@ -32,7 +32,7 @@ record TaskAssignment(
         UNREVOKED_TASKS(2),
         /** The member has the target epoch, but waits for other members to release some of its tasks. */
         UNRELEASED_TASKS(3),
-        /** Written by a later release. */
+        /** A state that a later release wrote and that this one does not know. */
         UNKNOWN(127);
 
         private final byte code;

@@ -109,7 +109,7 @@ final class TaskAssignor {
         }
         rest.sort(Comparator.naturalOrder());
         for (TaskId task : rest) {
-            // Once the remainder is used up, no member gets more than the minimum.
+            // Only as many members as the division's remainder may exceed the minimum share, by one task each.
             Candidate next = leastLoaded(members, more > 0 ? least + 1 : least);
             if (next == null) {
                 throw new IllegalStateException("there are more tasks than room for them");

@@ -43,7 +43,7 @@ public final class ByteWriter {
         length += source.length;
     }
 
-    /** Eight bytes, big-endian. */
+    /** Writes a long as eight bytes, big-endian. */
     void i64(long value) {
         ensure(8);
         for (int shift = 56; shift >= 0; shift -= 8) {
@@ -61,7 +61,7 @@ public final class ByteWriter {
         bytes[length++] = (byte) rest;
     }
 
-    /** Zigzag, so that small negative numbers are short too. */
+    /** Writes a signed number in zigzag encoding, so that small negative numbers are short too. */
     void varint(long value) {
         uvarint((value << 1) ^ (value >> 63));
     }
@@ -84,7 +84,7 @@ public final class ByteWriter {
         }
     }
 
-    /** Sorted by key, so that equal maps have equal bytes. */
+    /** Writes a map of strings, sorted by key so that equal maps have equal bytes. */
     void texts(Map<String, String> values) {
         uvarint(values.size());
         new TreeMap<>(values).forEach((key, value) -> {

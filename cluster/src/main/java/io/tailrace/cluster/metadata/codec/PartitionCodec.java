@@ -5,11 +5,11 @@ import io.tailrace.cluster.metadata.PartitionImage;
 import java.util.List;
 
 /**
- * The {@code partition} of {@link MetadataRecordCodec}'s grammar: fields with the values of a new partition take no
- * bytes.
+ * Encodes a partition for {@link MetadataRecordCodec} (the {@code partition} rule of its grammar). Fields that still
+ * have the values of a new partition take no bytes.
  *
- * <p>All flags are in use, so another field needs a new record version. Releases without late replicas stop at that
- * flag.
+ * <p>All flags are in use, so another field needs a new record version. Releases that do not know late replicas stop
+ * reading the log at the flag for them.
  */
 final class PartitionCodec {
 
