@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AppendQueue<T> {
 
-    /** A request up to this size may borrow from a full window, so a quiet producer does not wait behind a bulk load. */
+    /**
+     * A request up to this size may exceed a full window by a little, so that a quiet producer does not wait behind a
+     * bulk load.
+     */
     static final int SMALL_BYTES = 16 << 10;
 
     private static final double PASSING_USAGE = 0.5;

@@ -4,12 +4,12 @@ package io.tailrace.cluster.replication;
 /**
  * A follower's end of the session in which it fetches from one leader.
  *
- * <p><b>Intuition.</b> The first fetch names all partitions. Later fetches name only those that were in the last response. The
- * leader keeps the other positions, and responds when it has new data there. So each position waits either here to be sent, or on
- * the leader to be answered.
+ * <p><b>Intuition.</b> The first fetch names all partitions. Later fetches name only those that were in the last
+ * response. The leader keeps the other positions, and responds when it has new data there. So each position waits
+ * either here to be sent, or on the leader to be answered.
  *
- * <p>After a lost response it is unknown which positions the leader keeps, so a new session begins. One also begins now and then
- * without a cause: if a leader ever forgot a position, its partition would otherwise lag for ever.
+ * <p>After a lost response it is unknown which positions the leader keeps, so a new session begins. A new session also
+ * begins periodically: if a leader ever forgot a position, its partition would otherwise lag for ever.
  */
 public final class CopySession {
 

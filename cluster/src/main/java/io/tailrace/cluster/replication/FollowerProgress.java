@@ -25,11 +25,12 @@ final class FollowerProgress {
     private long leaderEndAtLastFetch = -1;
     private int lastFetchedEpoch = -1;
 
-    // The leader's end at an earlier fetch, and its time. They stay until the follower has reached that offset.
+    // The mark: the leader's log end offset at an earlier fetch, and the time of that fetch. A new mark is set when the
+    // follower has reached this one.
     private long markOffset = -1;
     private long markMs = NEVER;
 
-    /** The time of the last mark that the follower has reached. */
+    /** The time at which the leader's log ended at the last mark that the follower has reached. */
     private long reachedMarkMs = NEVER;
 
     /** True if the follower has reached the leader's end, and the leader has written nothing since. */

@@ -29,7 +29,7 @@ public final class FollowerWindow {
         unsynced.confirmed(partition, durableEndOffset, nowMs);
     }
 
-    /** Stops counting a partition's bytes, because no sync is owed for them any more. */
+    /** Stops counting a partition's unsynced bytes, because the leader no longer waits for their sync. */
     public void forget(FollowerReplica partition) {
         unsynced.forget(partition);
     }

@@ -39,7 +39,7 @@ public sealed interface LeaderEffect<T> {
             late = List.copyOf(late);
         }
 
-        /** Without late replicas. */
+        /** Creates a change without late replicas. */
         public AlterIsr(int leaderEpoch, int partitionEpoch, List<InSyncReplica> inSyncReplicas) {
             this(leaderEpoch, partitionEpoch, inSyncReplicas, List.of());
         }

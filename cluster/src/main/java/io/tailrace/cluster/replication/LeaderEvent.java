@@ -68,7 +68,7 @@ public sealed interface LeaderEvent<T> {
             long syncedOffset)
             implements LeaderEvent<T> {
 
-        /** For a follower that has synced its whole log. */
+        /** Creates the event for a follower that has synced its whole log. */
         public FollowerFetched(
                 int nodeId,
                 long brokerEpoch,
@@ -80,7 +80,7 @@ public sealed interface LeaderEvent<T> {
             this(nodeId, brokerEpoch, leaderEpoch, fetchOffset, logEndOffset, logStartOffset, keeping, fetchOffset);
         }
 
-        /** For a fetch outside a session, which is always answered. */
+        /** Creates the event for a fetch outside a session, which is always answered. */
         public FollowerFetched(
                 int nodeId,
                 long brokerEpoch,

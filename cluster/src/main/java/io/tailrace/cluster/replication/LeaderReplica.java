@@ -432,14 +432,14 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
                 if (proposalLost) {
                     proposalUnsent = true; // this attempt was rejected, but an earlier one may still arrive
                 } else {
-                    inSync.drop(); // definitely rejected, so the controller cannot elect from it
+                    inSync.drop(); // the proposal is definitely rejected, so it no longer counts
                     advance(effects, nowMs);
                 }
             }
             // This leader's image is stale. The next image brings the controller's state.
             case FENCED_LEADER_EPOCH, INVALID_UPDATE_VERSION, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION -> {}
             default -> {
-                proposalUnsent = true; // it may not have arrived, and a retry is harmless
+                proposalUnsent = true; // the proposal may not have arrived, and a retry is harmless
                 proposalLost = true;
             }
         }

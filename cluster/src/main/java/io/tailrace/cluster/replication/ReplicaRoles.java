@@ -245,7 +245,7 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
     }
 
     /** Updates the role and settings of an open partition from the new image. */
-    @SuppressWarnings("ReferenceEquality") // images share unchanged objects
+    @SuppressWarnings("ReferenceEquality") // an unchanged part of the image is the same object
     private void updatePartition(
             TopicIdPartition partition,
             ClusterImage before,

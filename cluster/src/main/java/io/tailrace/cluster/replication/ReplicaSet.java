@@ -33,7 +33,7 @@ public record ReplicaSet(
         late = List.copyOf(late);
     }
 
-    /** Without late replicas. */
+    /** Creates a replica set without late replicas. */
     public ReplicaSet(
             int leaderEpoch,
             int partitionEpoch,

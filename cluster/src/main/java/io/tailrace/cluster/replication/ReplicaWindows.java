@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
  * records while the windows of all its in-sync replicas have room. A partition is identified by its
  * {@link LeaderReplica}.
  *
- * <p>A follower that is out of sync could never catch up with producers that run at the limit of the other replicas. It
- * therefore closes its partitions too, but only for two target delays after another window was full. So it never delays
- * a cluster below its limit, and takes at most about half of the rate of one at its limit.
+ * <p>A follower that is out of sync could never catch up with producers that run at the limit of the other replicas. So
+ * it also blocks appends to its partitions, but only for twice the target delay after another window was full. It thus
+ * never slows a cluster that has spare capacity, and takes at most about half the throughput of a saturated one.
  */
 public final class ReplicaWindows {
 
@@ -108,7 +108,7 @@ public final class ReplicaWindows {
         for (int node : partition.replicas()) {
             ReplicaWindow window = of(node);
             if (!isLocal(window) && window.silenceMs(nowMs) > maxLagMs) {
-                window.clear(); // without a controller, a dead follower stays in sync
+                window.clear(); // a dead follower stays in the ISR while there is no controller
             }
             if (partition.isInSync(node)) {
                 fullest = window.usage() > fullest.usage() ? window : fullest;
