@@ -15,7 +15,7 @@ final class HttpNewcomers implements Handler<HttpConnection> {
 
     private static final Logger LOG = LoggerFactory.getLogger(HttpNewcomers.class);
 
-    /** They may be thousands. */
+    /** The minimum time between two log lines about closed connections, of which there may be thousands. */
     private static final long LINE_EACH_MS = 10_000;
 
     private final DescriptorReserve reserve;

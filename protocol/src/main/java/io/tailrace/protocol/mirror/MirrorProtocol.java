@@ -66,8 +66,9 @@ public final class MirrorProtocol {
     public static final String PROBLEM_COUNT = "problems";
 
     /**
-     * A switch raises leader epochs by more than this above the source's. A client may have seen elections there that the mirror has missed, and it ignores
-     * metadata with a lower epoch. The jump also marks the offset of the switch in each log.
+     * When a mirrored topic is switched over to this cluster, its leader epochs are set more than this far above the
+     * source's. A client may have seen elections at the source that the mirror missed, and it ignores metadata with a
+     * lower epoch. The jump in epochs also marks the offset of the switch in each log.
      */
     public static final int EPOCHS_TO_SPARE = 1_000;
 

@@ -86,7 +86,10 @@ final class ConnectionClock {
         this.progressMs = nowMs;
     }
 
-    /** Records activity. It gets the time of the next check, so a busy connection never reads the clock. */
+    /**
+     * Records activity on the connection. This only sets a flag, and the next timeout check supplies the time, so a
+     * busy connection never reads the clock.
+     */
     void active() {
         active = true;
     }

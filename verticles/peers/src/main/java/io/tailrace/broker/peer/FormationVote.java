@@ -88,7 +88,7 @@ final class FormationVote {
             return false; // a slow disk may take longer to store the cluster id than a consent binds
         }
         if (candidate > nodeId) {
-            return false; // the candidate gives way when it reads this response
+            return false; // the lower node id has priority; this response makes the candidate withdraw
         }
         if (consentedTo != candidate && consentedTo >= 0 && nowMs - consentedMs < CONSENT_MS) {
             return false;

@@ -37,7 +37,8 @@ public final class PendingAnswers {
      */
     public Future<Void> settled(Context context) {
         Promise<Void> settled = Promise.promise();
-        // A reply that is handled before the check may queue another task behind it.
+        // Require idleness both before and after the queued tasks, because a reply that is handled in between may queue
+        // another task.
         boolean wasIdle = pending.isEmpty();
         context.runOnContext(afterQueuedTasks -> {
             if (wasIdle && pending.isEmpty()) {

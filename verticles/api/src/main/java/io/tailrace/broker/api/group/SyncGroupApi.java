@@ -29,7 +29,8 @@ import org.apache.kafka.common.utils.Utils;
  * <p>Answered when the leader's assignment is durable. Static members from version 3 on; from version 5 on the member
  * must name its protocol, or it gets INCONSISTENT_GROUP_PROTOCOL.
  *
- * <p>From a node, the request carries the members that a group has at the source of a mirror ({@link #takeOver}).
+ * <p>Another node of this cluster may also send this request, to import the members that a group has in a mirror's
+ * source cluster ({@link #takeOver}).
  */
 public record SyncGroupApi(GroupCoordinators groups, Authorizer authorizer) implements KafkaApi<SyncGroupRequestData> {
 

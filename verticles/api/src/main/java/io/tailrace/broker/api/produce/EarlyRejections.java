@@ -41,7 +41,10 @@ final class EarlyRejections {
         }
     }
 
-    /** Notes that a batch goes to its shard. Returns the error of an earlier batch that is still missing, or NONE. */
+    /**
+     * Records that a batch is being sent to its shard. If an earlier batch of its producer was rejected and has not
+     * been sent again, returns that batch's error; otherwise NONE.
+     */
     Errors onSend(boolean byTopicId, PartitionKey partition, ByteBuffer records) {
         if (empty || FirstBatch.producerId(records) < 0) {
             return Errors.NONE;
