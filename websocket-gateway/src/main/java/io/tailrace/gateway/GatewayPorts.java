@@ -25,8 +25,8 @@ import java.util.function.Supplier;
  *
  * @param node the identity for requests that the gateway makes on its own
  * @param sessions shared by all instances, as a client may reconnect to another one
- * @param tails the live reads, also shared by all instances
- * @param newcomers sees each HTTP connection first, on its event loop, and may close it
+ * @param tails the reads at the end of each partition, which all instances share
+ * @param newcomers is called first for each new HTTP connection, on its event loop, and may close it
  */
 public record GatewayPorts(
         LogShards logs,

@@ -32,7 +32,10 @@ public final class GatewayVerticle extends VerticleBase {
     /** How often to check whether the next sample of group lag is due. */
     private static final long SAMPLE_MS = 5_000;
 
-    /** Vert.x binds all servers with the same negative port to one free port. This one is far below those of the Kafka listeners. */
+    /**
+     * The pseudo port for "any free port": Vert.x binds all servers with the same negative port to one free port. The
+     * value differs from those that the Kafka listeners use.
+     */
     private static final int FREE_PORT = -1_000_000;
 
     private final GatewayConfig config;

@@ -66,7 +66,7 @@ public record AccessEvent(
                 : "name=" + token.name() + " grants=" + token.grants();
     }
 
-    /** An act of a backend that concerns its own tokens, such as a revocation. */
+    /** The audit event for an operation of a backend on the tokens that it has issued, such as a revocation. */
     public static AccessEvent ofTokens(Visitor maker, String operation, String details) {
         return new AccessEvent(
                 maker.principal(),

@@ -52,14 +52,17 @@ public record Token(
 
     private static final String TOPICS = "topics";
 
-    /** Replaces {@link #TOPICS} in a token with keys. Older releases would ignore the keys and allow all records; this way they reject the token. */
+    /**
+     * The field that lists the topics in a token that is restricted to some keys, instead of {@link #TOPICS}. Older
+     * releases then reject the token, rather than ignore the keys and allow all records.
+     */
     private static final String TOPICS_OF_KEYS = "keyTopics";
 
     public Token {
         grants = List.copyOf(grants);
     }
 
-    /** A token without an end user, with the same limits in all its topics. */
+    /** Creates a token without an end user, with the same permissions in all its topics. */
     public Token(
             String maker,
             String user,
@@ -72,17 +75,23 @@ public record Token(
         this(maker, user, "", 0, untilMs, Grant.ofEach(topics, reads, writes, keys), data, 0);
     }
 
-    /** Returns the name that others see as the sender of the bearer's records; empty if the token stands for its maker. */
+    /**
+     * Returns the name that other clients see as the sender of this token's records; empty if the token acts as the
+     * user who created it.
+     */
     public String sender() {
         return !name.isEmpty() ? name : user.equals(maker) ? "" : user;
     }
 
-    /** Returns the name by which its maker revokes the token. */
+    /** Returns the name under which this token can be revoked: that of its end user, or else of its user. */
     public String holder() {
         return name.isEmpty() ? user : name;
     }
 
-    /** Returns true if {@link #seal} can express this token. */
+    /**
+     * Returns true if the original token format, which {@link #seal} writes, can express this token. Other tokens need
+     * the JWT format.
+     */
     public boolean hasFirstFormat() {
         Grant first = grants.getFirst();
         return name.isEmpty() && grants.equals(Grant.ofEach(topics(), first.reads(), first.writes(), first.keys()));
@@ -197,7 +206,8 @@ public record Token(
         return switch (type) {
             case TOPIC ->
                 !resource.equals(REVOCATIONS_TOPIC) && grants.stream().anyMatch(it -> it.covers(operation, resource));
-            // Members read and commit the records of all keys.
+            // A token that is restricted to keys cannot use groups, because a group member reads and commits the
+            // records of all keys.
             case GROUP -> !hasKeys() && grants.stream().anyMatch(Grant::reads);
             default -> false;
         };

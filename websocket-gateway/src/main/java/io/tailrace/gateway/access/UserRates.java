@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 /** Limits how fast each end user sends to this node, over all connections (a generic cell rate algorithm). Thread-safe. */
 public final class UserRates {
 
-    /** A user that was idle may send the allowance of this long at once. */
+    /** The size of a burst: an idle user may send this many seconds' worth of its rate at once. */
     private static final long BURST_NS = TimeUnit.SECONDS.toNanos(5);
 
     private static final int MIN_PURGE_SIZE = 1024;

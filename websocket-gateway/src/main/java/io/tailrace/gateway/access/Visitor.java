@@ -127,7 +127,7 @@ public record Visitor(
         return !endUser().isEmpty() ? endUser() : principal.equals(KafkaPrincipal.ANONYMOUS) ? "" : principal.getName();
     }
 
-    /** Distinguishes the end users of one principal. */
+    /** Returns a key that identifies the client's principal and, if its token names one, its end user. */
     public String identity() {
         return endUser().isEmpty() ? principal.toString() : principal + "\n" + endUser();
     }
@@ -160,7 +160,10 @@ public record Visitor(
         return has(AclOperation.DESCRIBE, ResourceType.TOPIC, topic);
     }
 
-    /** Like {@link #sees}, for the cluster. The console checks this every few seconds. */
+    /**
+     * Returns true if the client may describe the cluster. A denial is not audited, because the console checks this
+     * every few seconds.
+     */
     public boolean seesCluster() {
         return has(AclOperation.DESCRIBE, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
     }

@@ -175,7 +175,10 @@ final class AccessRules {
                 });
     }
 
-    /** Deletes the rule in the body. If the body has no pattern, it also deletes the rule that {@link #create} makes from that body. */
+    /**
+     * Deletes the ACL that the request's body describes. If the body has no {@code pattern} field, a name such as
+     * {@code orders-*} deletes both the literal ACL and the prefix ACL.
+     */
     Future<JsonObject> delete(AdminCall ask) {
         Rule rule = Rule.of(ask);
         boolean isExact = ask.body().containsKey("pattern") || rule.name().indexOf('*') < 0;

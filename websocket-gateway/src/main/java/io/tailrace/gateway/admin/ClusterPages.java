@@ -60,7 +60,8 @@ final class ClusterPages {
         }
         JsonArray brokers = new JsonArray();
         image.brokers().values().stream()
-                .filter(it -> !it.fenced() || !ScalingNodes.isStateless(it.id(), image)) // an autoscaler removed it
+                // Hide stateless nodes that are gone, as after autoscaling.
+                .filter(it -> !it.fenced() || !ScalingNodes.isStateless(it.id(), image))
                 .sorted((a, b) -> Integer.compare(a.id(), b.id()))
                 .forEach(broker -> brokers.add(broker(broker, image, sample)
                         .put("leaders", leaders.getOrDefault(broker.id(), 0))

@@ -55,7 +55,10 @@ final class ConfigPages {
                 });
     }
 
-    /** Settings of topics that Kafka does not have. Brokers describe them only where they are set: tools that copy all settings to Kafka would fail with them. */
+    /**
+     * Returns the defaults of Tailrace's own topic settings. DescribeConfigs omits these unless they are set, because
+     * tools that copy all settings to Kafka would fail on them.
+     */
     private Stream<DescribeConfigsResourceResult> ownDefaults(List<DescribeConfigsResourceResult> described) {
         if (type != ConfigResource.Type.TOPIC) {
             return Stream.of();

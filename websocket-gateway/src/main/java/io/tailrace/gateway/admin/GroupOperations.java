@@ -25,7 +25,10 @@ import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** The admin routes that change groups. Like Kafka's tool, they set offsets by an external commit, which a group with members rejects. */
+/**
+ * The admin routes that change groups. Like Kafka's tool, they commit offsets from outside the group, which fails while
+ * the group has members.
+ */
 final class GroupOperations {
 
     /** The last API version that identifies topics by name. */

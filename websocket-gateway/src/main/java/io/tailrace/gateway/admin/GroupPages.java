@@ -113,7 +113,7 @@ final class GroupPages {
         return report.fallsBehind(group.groupId(), hasMembers(group));
     }
 
-    /** Sorts one page again, by the current values that it shows. */
+    /** Sorts the rows of one page by their current values, because the page was selected by older, sampled ones. */
     private static JsonArray asShown(AdminCall ask, JsonArray rows) {
         String field =
                 switch (ask.text("sort")) {
@@ -332,7 +332,10 @@ final class GroupPages {
                 });
     }
 
-    /** Before the first group, the offsets topic does not exist, so no coordinator can report that a group is missing. */
+    /**
+     * Returns the error for a group that could not be described. If {@code __consumer_offsets} does not exist yet,
+     * there is no coordinator to ask, and the group counts as missing.
+     */
     private AdminException missing(String id, Errors error) {
         boolean none = metadata.image().topic(Topic.GROUP_METADATA_TOPIC_NAME).isEmpty();
         return none || error == Errors.GROUP_ID_NOT_FOUND

@@ -29,21 +29,29 @@ public final class LagHistory {
     /** The pause between samples while all groups are idle and the history has no readers. */
     private static final long CALM_PAUSE_MS = 6 * INTERVAL_MS;
 
-    /** The history counts as watched for this long after a read. */
+    /** After the history was read, it counts as being watched for this long, and samples are taken more often. */
     private static final long ATTENTION_MS = 60_000;
 
-    /** Sampling may use one part in this many of the time, while the history is watched and while it is not. */
+    /**
+     * Sampling may take at most 1/n of the time. The two constants give n while the history is being watched, and while
+     * it is not.
+     */
     private static final long SHARE_WATCHED = 20;
 
     private static final long SHARE_UNWATCHED = 200;
 
-    /** A group falls behind if its first unread record is older than this, and its age grows. Consumers commit more often. */
+    /**
+     * A group is falling behind if its first unread record is older than this, and that age is growing. The value is
+     * well above the usual commit interval.
+     */
     private static final long BEHIND_MS = 90_000;
 
-    /** The age must grow by at least one part in this many of the elapsed time. Less is noise. */
+    /** A growth in age counts only if it is at least 1/n of the elapsed time. Less is noise. */
     private static final long GROWTH = 20;
 
-    /** The window for measuring rates. A shorter one would only show the moments of commits. */
+    /**
+     * The window over which read and write rates are measured. A shorter one would show only the jumps at each commit.
+     */
     private static final long PACE_MS = 25_000;
 
     private static final int MOST_POINTS = 150_000;
@@ -96,7 +104,7 @@ public final class LagHistory {
         }
     }
 
-    /** Records per second, in the partition with most of a group's lag. */
+    /** The read and write rates, in records per second, in the partition where a group has the most lag. */
     public record Pace(double read, double written) {}
 
     /** Whether the next sample is due. The caller that gets true must take it; other callers get false until then. */

@@ -15,15 +15,21 @@ import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Measures the lag of the groups for {@link LagHistory}; of very many, those with members first. Belongs to one event loop. */
+/**
+ * Measures the lag of the groups for {@link LagHistory}. If there are too many groups, those with members are
+ * preferred. Belongs to one event loop.
+ */
 public final class LagSampler {
 
     private static final Logger LOG = LoggerFactory.getLogger(LagSampler.class);
 
-    /** The offsets of this many groups are on the heap at a time. */
+    /** The number of groups whose offsets are fetched at a time, which bounds the memory of a sample. */
     private static final int GROUPS_PER_REQUEST = 200;
 
-    /** The history of a group takes at least a kilobyte, and all may take a sixteenth of the heap. */
+    /**
+     * The maximum number of sampled groups. The history of each takes at least a kilobyte, and all together may take a
+     * sixteenth of the heap.
+     */
     private static final long MAX_GROUPS = Runtime.getRuntime().maxMemory() / 16 / 1_000;
 
     private final Visitor node;

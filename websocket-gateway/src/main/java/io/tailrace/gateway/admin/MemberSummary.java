@@ -16,7 +16,7 @@ import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.protocol.types.SchemaException;
 import org.jspecify.annotations.Nullable;
 
-/** A member of a group of either kind, and the partitions it has. */
+/** A member of a classic or consumer-protocol group, with its assigned partitions. */
 record MemberSummary(String id, @Nullable String instance, String client, String host, List<TopicPartition> assigned) {
 
     static MemberSummary of(ConsumerGroupDescribeResponseData.Member member) {

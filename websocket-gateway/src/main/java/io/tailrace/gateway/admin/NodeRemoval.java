@@ -24,12 +24,12 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Empties nodes that are about to be removed, and answers when they can be: for the hooks of container platforms. A
- * request that ends early changes nothing; the same request waits again.
+ * Drains nodes that are about to be removed, and responds when they are empty. It is meant for the hooks of container
+ * platforms. If a request is interrupted, the drain continues, and repeating the request waits for it again.
  */
 final class NodeRemoval {
 
-    /** Moves of much data take hours. */
+    /** The maximum wait for a drain. Moving much data takes hours. */
     static final int MOST_SECONDS = 86_400;
 
     private static final long LOOK_MS = 1_000;
@@ -44,12 +44,12 @@ final class NodeRemoval {
         this.metadata = metadata;
     }
 
-    /** Empties the node that answers. */
+    /** Drains the node that receives this request. */
     Future<JsonObject> drainThis(AdminCall ask) {
         return drain(ask, List.of(nodeId));
     }
 
-    /** Empties the node of the address. */
+    /** Drains the node whose id is in the request's path. */
     Future<JsonObject> drain(AdminCall ask) {
         if (!ask.name().matches("\\d{1,9}")) {
             throw AdminException.invalid("a node is named by its number");
@@ -61,7 +61,7 @@ final class NodeRemoval {
         return drain(ask, List.of(node));
     }
 
-    /** Empties all but so many nodes, those with the highest ids. */
+    /** Shrinks the cluster to the requested number of nodes, by draining those with the highest ids. */
     Future<JsonObject> scale(AdminCall ask) {
         int wanted = ask.wholeNumber("nodes", 0);
         if (wanted < 1) {
@@ -73,12 +73,13 @@ final class NodeRemoval {
                 .sorted()
                 .toList();
         List<Integer> staying = nodes.subList(0, Math.min(wanted, nodes.size()));
-        // A node that was to leave may have lost replicas already, and receives its share again.
+        // Nodes that were being drained and now stay may have lost replicas, so mark them as joining to get their share
+        // back.
         return mark(ask, staying.stream().filter(this::isLeaving).toList(), ScalingNodes.JOINING)
                 .compose(marked -> drain(ask, nodes.subList(staying.size(), nodes.size())));
     }
 
-    /** What is left of all moves that are under way. */
+    /** Reports how much data the running replica moves have left to copy. */
     Future<JsonObject> progress(AdminCall ask) {
         if (!ask.visitor().seesCluster()) {
             throw new AdminException(Errors.CLUSTER_AUTHORIZATION_FAILED, null);

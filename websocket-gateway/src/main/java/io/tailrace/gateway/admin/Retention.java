@@ -27,7 +27,10 @@ final class Retention {
         this.apis = apis;
     }
 
-    /** Adds the retention to topics, which contain their name and the user's permissions. It skips forbidden topics, to avoid audit events. */
+    /**
+     * Adds the retention settings to the JSON of these topics. It skips topics whose settings the user may not read, so
+     * that no denial is audited.
+     */
     Future<Void> tell(Visitor visitor, List<JsonObject> topics) {
         Map<String, JsonObject> byName = new HashMap<>();
         topics.stream()

@@ -23,7 +23,7 @@ import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 /** The admin routes for SCRAM users. The broker stores only salted passwords; salting takes milliseconds, so it runs on a worker. */
 final class ScramUsers {
 
-    /** The same as in Kafka's tool. */
+    /** The number of SCRAM iterations, the same as in Kafka's tool. */
     private static final int ITERATIONS = 4096;
 
     private static final int SALT_BYTES = 20;

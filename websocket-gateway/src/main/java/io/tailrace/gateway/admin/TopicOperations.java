@@ -28,7 +28,7 @@ final class TopicOperations {
     private static final int TIMEOUT_MS = 30_000;
     private static final int BROKER_DEFAULT = -1;
 
-    /** Everything up to the high watermark. */
+    /** The offset that makes DeleteRecords delete everything up to the high watermark. */
     private static final long ALL = -1;
 
     private final KafkaApis apis;

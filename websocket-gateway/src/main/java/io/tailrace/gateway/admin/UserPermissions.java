@@ -16,7 +16,7 @@ import org.apache.kafka.common.resource.ResourceType;
 /** The operations that a user may perform, so that a page offers no others. The look-up writes no denials to the audit log. */
 final class UserPermissions {
 
-    /** In the order of Kafka's documentation. */
+    /** The operations on each resource type, in the order of Kafka's documentation. */
     private static final Map<ResourceType, List<AclOperation>> OPERATIONS = Map.of(
             ResourceType.CLUSTER,
             List.of(

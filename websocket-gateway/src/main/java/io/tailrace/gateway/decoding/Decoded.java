@@ -5,11 +5,11 @@ import io.tailrace.schemas.SchemaType;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** The key and the value of a record as JSON. A part that names no schema is null. */
+/** The key and the value of a record as JSON. Each is null if it has no schema id. */
 public record Decoded(@Nullable Part key, @Nullable Part value) {
 
     /**
-     * A part has either JSON or an error.
+     * A decoded key or value. It has either JSON or an error.
      *
      * @param id negative if a header names an unknown GUID
      * @param format null if the schema is unknown or hidden from the reader

@@ -19,10 +19,16 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes records by the schemas that they name. For one pass over some batches, on a worker, within {@link RegistryLag#retrying}. */
+/**
+ * Decodes records by the schemas whose ids they carry. An instance serves one scan of some batches, on a worker, inside
+ * {@link RegistryLag#retrying}.
+ */
 public final class RecordDecoder {
 
-    /** A few bytes of Avro can stand for millions of nulls, so the limit for the JSON depends on the stored size. */
+    /**
+     * The minimum limit for a record's decoded JSON. The limit grows with the stored size, and is needed because a few
+     * bytes of Avro can encode millions of nulls.
+     */
     private static final int LEAST_JSON_LIMIT = 128 * 1024;
 
     private static final int JSON_PER_STORED_BYTE = 100;
@@ -45,7 +51,7 @@ public final class RecordDecoder {
         this.valueSubject = schemas.subject(false);
     }
 
-    /** A quick test that plain records fail. */
+    /** Returns false if the record certainly has no schema id. This quick test spares plain records the decoding. */
     public static boolean mayNameSchema(Record record) {
         return hasId(record.value())
                 || hasId(record.key())
@@ -88,7 +94,8 @@ public final class RecordDecoder {
         if (guid == null && id == SchemaFrame.NO_ID) {
             return header == null ? null : failed(id, "the schema header has neither a GUID nor an id");
         }
-        // A long, a double or a UUID can begin with a zero byte too.
+        // These bytes may only look like a schema id, because a plain long, double or UUID can begin with a zero byte
+        // too.
         boolean mayBePlain = header == null && (id == 0 || bytes.remaining() == 8 || bytes.remaining() == 16);
         StoredSchema schema = find(subject, guid, id).orElse(null);
         if (schema == null) {

@@ -91,7 +91,10 @@ public final class RecordEncoder {
                 record.headers().stream().filter(it -> !isReplaced(it, how)).toList());
     }
 
-    /** A copy of a record can have a schema header, which readers would prefer to the new id. */
+    /**
+     * Returns true for a schema header that must be removed because its key or value is encoded anew. Readers would
+     * prefer that header to the new schema id.
+     */
     private static boolean isReplaced(NewRecord.Header header, NewRecord.Encode how) {
         return (how.keySubject() != null && header.name().equals(SchemaFrame.KEY_HEADER))
                 || (how.valueSubject() != null && header.name().equals(SchemaFrame.VALUE_HEADER));
@@ -125,7 +128,7 @@ public final class RecordEncoder {
         }
     }
 
-    /** Text without quotes, as keys usually are, fits a schema of strings too. */
+    /** Encodes JSON with a schema. Unquoted text, which is usual for keys, is retried as a JSON string. */
     private static byte[] payload(ParsedSchema schema, String json, List<Integer> index) {
         try {
             return schema.fromJson(json, index);

@@ -13,18 +13,25 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Handles ids that this node does not know, as a record can arrive before its schema. Workers do not wait for the schema: the work is abandoned, the node catches
- * up with the registry, and the work is repeated. Any thread.
+ * Handles schema ids that this node does not know yet, because a record can arrive before its schema. A worker does not
+ * wait for the schema: its work is abandoned, the node reads the registry's latest changes, and the work is repeated.
+ * Thread-safe.
  */
 public final class RegistryLag {
 
-    /** An id that a catch-up did not find causes no further one for this time. */
+    /**
+     * After the registry was refreshed for an unknown schema id in vain, that id causes no further refresh for this
+     * long.
+     */
     private static final long PAUSE_NS = TimeUnit.SECONDS.toNanos(5);
 
-    /** A subject with so many unknown ids has binary records of another kind. Its further ids cause no catch-up during the pause. */
+    /**
+     * After this many unknown schema ids in one subject, its records are assumed to be other binary data, and further
+     * ids cause no registry refresh for a while.
+     */
     static final int MOST_IDS = 8;
 
-    /** @param ids the numbers and GUIDs that catch-ups did not find */
+    /** @param ids the schema ids and GUIDs that were still unknown after a registry refresh */
     private record Miss(long atNs, boolean unavailable, Set<Object> ids) {
         boolean covers(Object id) {
             return !isOver() && (unavailable || ids.contains(id) || ids.size() >= MOST_IDS);
@@ -57,7 +64,10 @@ public final class RegistryLag {
         this.registry = registry;
     }
 
-    /** Starts work that decodes records, and repeats it after each catch-up that it needs. Call it on an event loop. */
+    /**
+     * Starts work that decodes records. If it meets an unknown schema id, this refreshes the node's registry and
+     * repeats the work. Call it on an event loop.
+     */
     public static <T> Future<T> retrying(Supplier<Future<T>> work) {
         return work.get()
                 .recover(failure -> failure instanceof UnknownIdException unknown
@@ -69,17 +79,18 @@ public final class RegistryLag {
         return registry;
     }
 
-    /** Completes on the caller's event loop. */
+    /** Reads the registry's latest changes. Completes on the caller's event loop. */
     Future<Void> catchUp() {
         return Future.fromCompletionStage(registry.catchUp(), Vertx.currentContext());
     }
 
     /**
-     * Abandons the work, unless a recent catch-up did not find this id.
+     * Handles an unknown schema id. It throws to have the registry refreshed and the work repeated, unless a recent
+     * refresh did not find this id either.
      *
-     * @param id a number or a GUID
-     * @param isKnown repeats the look-up
-     * @return whether that catch-up reached the registry
+     * @param id a schema id or a GUID
+     * @param isKnown repeats the lookup
+     * @return whether that recent refresh reached the registry
      */
     boolean confirmUnknown(String subject, Object id, BooleanSupplier isKnown) {
         Miss last = misses.get(subject);

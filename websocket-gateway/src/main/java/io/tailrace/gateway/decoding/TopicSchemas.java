@@ -10,10 +10,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The schemas that a client may use for the records of a topic: those of the topic's own subjects, and others that it may read in the registry. Without that
- * limit, a client could learn the fields of any schema by writing its id into a record.
+ * The schemas that a client may use for the records of a topic: those of the topic's own subjects, and others that it
+ * may read in the registry. Without that limit, a client could learn the fields of any schema by writing its id into a
+ * record.
  *
- * <p>A value: subscribers with equal ones share the decoding.
+ * <p>Instances are compared by value, so that subscribers with the same access share the decoding.
  */
 public final class TopicSchemas {
 
@@ -33,12 +34,15 @@ public final class TopicSchemas {
         this.seesTopic = seesTopic;
     }
 
-    /** For one request, with the client's own permissions. */
+    /** Returns the schemas for a single request, by the client's own permissions. */
     public static TopicSchemas of(RegistryLag lag, TopicImage topic, Visitor visitor) {
         return new TopicSchemas(lag, topic, visitor::sees);
     }
 
-    /** For subscriptions. To keep their reads shared there are only two kinds: administrators use all schemas, others the topic's own. */
+    /**
+     * Returns the schemas for a subscription. So that subscribers can share reads, there are only two levels:
+     * administrators may use all schemas, and others those of the topic's own subjects.
+     */
     public static TopicSchemas shared(RegistryLag lag, TopicImage topic, Visitor visitor) {
         return new TopicSchemas(lag, topic, visitor.administers() ? ALL : NONE);
     }
@@ -52,7 +56,10 @@ public final class TopicSchemas {
         return topic + (ofKeys ? "-key" : "-value");
     }
 
-    /** Whether the name is TOPIC-key, TOPIC-value or TOPIC-RECORD, in any context; or RECORD, if the topic's settings name that strategy. */
+    /**
+     * Returns true if a subject belongs to this topic: it is named TOPIC-key, TOPIC-value or TOPIC-RECORD in any
+     * context, or RECORD if the topic's settings select that naming strategy.
+     */
     boolean owns(String subject) {
         String name = subject.startsWith(":.") ? subject.substring(subject.indexOf(':', 1) + 1) : subject;
         int hyphen = name.lastIndexOf('-');

@@ -52,7 +52,10 @@ public final class GroupCoordinator {
         this.membership = membership;
     }
 
-    /** {@link MemberEvent.Found} or {@link MemberEvent.Refused}; never fails. */
+    /**
+     * Looks up the group's coordinator. The result is {@link MemberEvent.Found} or {@link MemberEvent.Refused}; it
+     * never fails.
+     */
     Future<MemberEvent> find() {
         FindCoordinatorRequestData request =
                 new FindCoordinatorRequestData().setCoordinatorKeys(List.of(membership.group()));
@@ -64,7 +67,7 @@ public final class GroupCoordinator {
                 .otherwise(lost -> new MemberEvent.Refused(Errors.COORDINATOR_NOT_AVAILABLE));
     }
 
-    /** {@link MemberEvent.Beaten} or {@link MemberEvent.Refused}; never fails. */
+    /** Sends a heartbeat. The result is {@link MemberEvent.Beaten} or {@link MemberEvent.Refused}; it never fails. */
     Future<MemberEvent> beat(int epoch, @Nullable Set<Integer> owned) {
         ConsumerGroupHeartbeatRequestData request = new ConsumerGroupHeartbeatRequestData()
                 .setGroupId(membership.group())

@@ -158,7 +158,7 @@ public final class MemberMachine implements Machine<MemberEvent, MemberEffect> {
         if (!released.isEmpty()) {
             owned.removeAll(released);
             revoking.removeAll(released);
-            reconcile(); // it may have been assigned again meanwhile
+            reconcile(); // a released partition may have been assigned to this member again
             beat(true);
         }
     }

@@ -17,7 +17,7 @@ import java.util.Map;
 /** Serves {@link AdminRoutes} at {@code /v1/admin/...}: parses request bodies, and writes responses and errors. */
 record AdminResource(Shared shared, AdminRoutes routes) {
 
-    /** Enough for a topic with a thousand settings. */
+    /** The maximum size of a request body, which is enough for a topic with a thousand settings. */
     private static final int MOST_BODY_BYTES = 256 * 1024;
 
     void mount(Router router) {
@@ -44,7 +44,10 @@ record AdminResource(Shared shared, AdminRoutes routes) {
         }
     }
 
-    /** Handles a read. Its response may be large, so it waits for memory, unlike a change. */
+    /**
+     * Handles a GET request. Unlike requests that change something, it first reserves memory, because its response may
+     * be large.
+     */
     private void read(RoutingContext ctx, AdminRoute route) {
         LargeAnswer.send(ctx, LargeAnswer.heapBytes(shared.topics().metadata().image()), LargeAnswer.JSON, () -> answer(
                         ctx, route, new JsonObject())

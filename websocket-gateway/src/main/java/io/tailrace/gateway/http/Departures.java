@@ -17,26 +17,27 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the output of one event loop's WebSockets at the end of a turn. Each socket gets one direct write from a shared buffer. Only the bytes
- * that a socket does not accept at once are kept, in its channel.
+ * Sends the output of one event loop's WebSockets after the loop's queued tasks. Each socket gets one direct write from
+ * a shared buffer. Only the bytes that a socket does not accept at once are kept, in its channel.
  */
 final class Departures implements Runnable {
 
     /** The size of the shared buffer, and so of one write. */
     static final int ROOM = 64 * 1024;
 
-    /** Sockets per task: about a millisecond of sending, after which other tasks run. */
+    /** The number of sockets that one task writes to. That takes about a millisecond, after which other tasks run. */
     private static final int AT_ONCE = 128;
 
     private final Executor later;
 
     /**
-     * A ring indexed by ticket; its length is a power of two. Sockets do not refer to their pending output, as thousands of references from
-     * old objects to young ones would dominate garbage collection.
+     * The pending output of each socket, in a ring whose length is a power of two. A socket keeps only its index,
+     * called a ticket, because thousands of references from old objects to young ones would dominate garbage
+     * collection.
      */
     private @Nullable Departure[] waiting = new Departure[AT_ONCE];
 
-    /** The next ticket to send, and the next ticket to issue. */
+    /** The ring positions of the next output to send, and of the next one to add. */
     private int first;
 
     private int end;
@@ -49,7 +50,10 @@ final class Departures implements Runnable {
         this.later = later;
     }
 
-    /** Schedules a departure for the end of this turn. Returns a ticket that is valid for {@link #at} until then. */
+    /**
+     * Schedules a socket's output to be sent after the event loop's queued tasks. Returns an index with which
+     * {@link #at} finds it until then.
+     */
     int add(Departure departure) {
         if (end - first == waiting.length) {
             grow();

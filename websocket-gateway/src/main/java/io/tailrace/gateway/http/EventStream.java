@@ -30,22 +30,30 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Streams records as server-sent events. It uses no credit: the gateway reads records only as fast as the connection accepts them.
+ * Streams records as server-sent events. It uses no credit: the gateway reads records only as fast as the connection
+ * accepts them.
  *
- * <p>The last record of a run has an id, which is one resume token for all partitions. Browsers return it as {@code Last-Event-ID} and
- * continue there. If a connection breaks within a run, the client gets that run again.
+ * <p>Records are sent in chunks, and only the last event of a chunk has an id, which is a resume token for all
+ * partitions. Browsers return it as {@code Last-Event-ID} and continue there. If a connection breaks within a chunk,
+ * the client gets that chunk again.
  */
 final class EventStream implements Outlet, Pulsed {
 
     private static final int WRITE_QUEUE_BYTES = 256 * 1024;
 
-    /** The bytes that the response copies at a time. */
+    /** The maximum number of bytes that are copied into the response at a time. */
     private static final int PIECE_BYTES = 64 * 1024;
 
-    /** Pulses without progress after which the client is disconnected, as its pending records hold memory. It resumes from its last id. */
+    /**
+     * The number of periodic checks without progress after which the client is disconnected, because its pending
+     * records hold memory. It resumes from its last event id.
+     */
     private static final int MOST_IDLE_PULSES = 3;
 
-    /** A comment line without a blank line after it, which some readers would take for an empty event. */
+    /**
+     * The keep-alive: a comment line of server-sent events. It has no blank line after it, which some readers would
+     * mistake for an empty event.
+     */
     private static final Buffer COMMENT = Buffer.buffer(":\n");
 
     private final HttpServerResponse response;
@@ -67,7 +75,7 @@ final class EventStream implements Outlet, Pulsed {
     /** The bytes of the first pending buffer that are already written. */
     private int written;
 
-    /** Consecutive pulses that found pending records and no progress. */
+    /** The number of consecutive periodic checks that found pending records and no progress. */
     private int idlePulses;
 
     /** Whether the stream ends after the pending output. */
@@ -171,7 +179,8 @@ final class EventStream implements Outlet, Pulsed {
     public void deliver(int partition, Chunk<Buffer> chunk) {
         marks.put(partition, new ResumeToken.Mark(partition, chunk.next(), -1));
         Buffer events = chunk.body();
-        write(events.slice(0, events.length() - 1)); // all but the blank line that ends the last one
+        // Hold back the blank line that ends the last event, so that the id can be added to it.
+        write(events.slice(0, events.length() - 1));
         write(Buffer.buffer(mark() + "\n"));
     }
 
@@ -222,7 +231,10 @@ final class EventStream implements Outlet, Pulsed {
         }
     }
 
-    /** Ends the stream. It cannot send a retry time in the middle of an event; readers discard that incomplete event. */
+    /**
+     * Ends the stream, and tells the client when to reconnect. If an event is only partly written, the reconnect time
+     * is omitted, and the client discards that event.
+     */
     @Override
     public void drain(long afterMs) {
         if (!isOver()) {
@@ -232,7 +244,10 @@ final class EventStream implements Outlet, Pulsed {
         }
     }
 
-    /** A connection that is kept alive never calls the close handler. The clean-up runs later, as the caller may be the host. */
+    /**
+     * Ends the response and cleans up, because the close handler is not called if the connection is kept alive. The
+     * cleanup runs in a later task, because the caller may be the subscription itself.
+     */
     private void end(String last) {
         response.end(last).onFailure(lost -> {});
         shared.context().runOnContext(later -> onClosed());

@@ -25,7 +25,10 @@ final class HttpMemory {
     private static final HttpMemory FOR_BODIES =
             new HttpMemory(Math.max(16L << 20, Runtime.getRuntime().maxMemory() / 16), 10_000);
 
-    /** A body of fewer than 100,000 bytes needs no reservation: it takes less memory than its connection. */
+    /**
+     * A Content-Length with fewer digits than this needs no memory reservation. Such a body, below 100,000 bytes, takes
+     * less memory than its connection.
+     */
     private static final int FEW_DIGITS = 6;
 
     private static final int MANY_DIGITS = 18;
@@ -33,7 +36,9 @@ final class HttpMemory {
     private static final long LEAST_BODY_BYTES = 1 << 17;
     private static final long MOST_BODY_BYTES = 2 << 20;
 
-    /** The copies of a body in memory: bytes, text, parsed JSON, records and a batch. */
+    /**
+     * How many copies of a body are in memory at once, in forms such as bytes, text, parsed JSON, records and a batch.
+     */
     private static final int COPIES = 6;
 
     /** The time limit for sending a body. A slower client is disconnected, as other requests wait for the memory. */
@@ -120,7 +125,7 @@ final class HttpMemory {
     private void grant() {
         for (Share next = next(); next != null; next = next()) {
             if (!next.granted.tryComplete(next)) {
-                reduce(next, 0); // it timed out while it waited
+                reduce(next, 0); // the request has timed out meanwhile, so release its memory
             }
         }
     }

@@ -99,7 +99,10 @@ final class HttpSite {
         Refusals.say(ctx, 426, "upgrade-required", Handshakes.NEEDS_UPGRADE);
     }
 
-    /** Rejects tokens, which are only for records: admin requests check the user's permissions, which a token does not restrict. */
+    /**
+     * Rejects a request that uses a gateway token. Tokens are meant only for records, and an admin request would run
+     * with the user's full permissions.
+     */
     private static void withoutToken(RoutingContext ctx) {
         if (visitor(ctx).token().isPresent()) {
             Answers.refuse(ctx, "a token is for records; log in with a name and a password for this");

@@ -20,8 +20,8 @@ import javax.net.ssl.SSLSessionContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * The JVM's TLS engine for an HTTP port, plus a response for clients that send plain text. Their first byte is a letter, which never starts a
- * TLS record. All other input passes unchanged.
+ * The JVM's TLS engine for an HTTP port, extended to respond to clients that send plain HTTP. These are recognized by
+ * their first byte, a letter, which never starts a TLS record. All other input passes unchanged.
  */
 final class HttpsEngine extends JdkSSLEngineOptions {
 
@@ -30,7 +30,10 @@ final class HttpsEngine extends JdkSSLEngineOptions {
         return new Factory(super.sslContextFactory());
     }
 
-    /** The real factory's setters return that factory, so each one has to be wrapped. */
+    /**
+     * Wraps Vert.x's factory. Each setter is overridden to return this wrapper, because the real setters return the
+     * unwrapped factory.
+     */
     private record Factory(SslContextFactory real) implements SslContextFactory {
 
         @Override
@@ -81,7 +84,7 @@ final class HttpsEngine extends JdkSSLEngineOptions {
         }
     }
 
-    /** Creates handlers that inspect the first byte. */
+    /** An SSL context whose handlers check the first byte for plain HTTP. */
     private static final class Contexts extends SslContext {
 
         private final SslContext real;

@@ -43,7 +43,10 @@ record LoginResource(Access access, LoginService service) {
     private static final int STATE_IN_NAME = 8;
     private static final long ATTEMPT_S = TimeUnit.HOURS.toSeconds(1);
 
-    /** Browsers silently drop a cookie of more than 4,096 bytes, with its name and attributes. */
+    /**
+     * The maximum length of a token in the session cookie. Browsers silently drop a cookie of more than 4,096 bytes,
+     * including its name and attributes.
+     */
     private static final int MOST_TOKEN_CHARS = 3_900;
 
     private static final int SEE_OTHER = 303;

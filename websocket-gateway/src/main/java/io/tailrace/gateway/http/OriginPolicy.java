@@ -29,7 +29,10 @@ final class OriginPolicy {
 
     static final String SETTING = "http.allowed.origins";
 
-    /** Behind a proxy that replaces the host, the server takes its own pages for foreign ones. */
+    /**
+     * The end of the error for a rejected origin. It mentions proxies, because behind one that replaces the Host
+     * header, the server mistakes its own pages for foreign ones.
+     */
     private static final String REMEDY = SETTING + "; a proxy in front of this server must pass on the header Host";
 
     private static final String LOOPBACK_NAME =

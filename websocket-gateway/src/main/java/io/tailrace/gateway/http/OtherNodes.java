@@ -49,7 +49,10 @@ record OtherNodes(int nodeId, MetadataView metadata) {
                         || OriginPolicy.isLoopback(here.host()) && OriginPolicy.isLoopback(dialled.host()));
     }
 
-    /** Keeps the client's name for a loopback host, as the page's login belongs to that name. */
+    /**
+     * Returns another node's address. If that node advertises a loopback host, it uses the host name that the client
+     * dialled, because the browser's login is tied to that name.
+     */
     private static String address(Endpoint there, HostAndPort dialled) {
         String host = OriginPolicy.isLoopback(there.host()) ? dialled.host() : there.host();
         String literal = host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host;

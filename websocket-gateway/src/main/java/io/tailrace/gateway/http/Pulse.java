@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Pings the long-lived connections of one event loop. One timer serves all of them, a few per tick. Each ping costs a write and a read at both
- * ends, so thousands at once would delay other traffic.
+ * Pings the long-lived connections of one event loop. One timer serves all of them, a few per tick, because thousands
+ * of pings at once would delay other traffic.
  */
 final class Pulse {
 
-    /** Ticks in one round. */
+    /** The number of timer ticks in which all connections are checked once. */
     static final int TICKS = 250;
 
     private static final long NO_TIMER = -1;
@@ -23,7 +23,10 @@ final class Pulse {
     private final int most;
     private final long tickMs;
 
-    /** The connections, by the tick in which they are checked. A connection's tick follows from the connection itself, so removal needs no search. */
+    /**
+     * The connections, grouped by the tick in which they are checked. The tick is computed from the connection, so
+     * removal needs no search.
+     */
     private final List<Set<Pulsed>> rounds = new ArrayList<>(TICKS);
 
     private long timer = NO_TIMER;
@@ -86,7 +89,10 @@ final class Pulse {
         }
     }
 
-    /** Has every connection check its token, in a tenth of a second, so that many revocations share one pass. */
+    /**
+     * Makes every connection check whether its token was revoked. The check is delayed by a tenth of a second, so that
+     * one check covers many revocations.
+     */
     void recheck() {
         if (!rechecks && size > 0) {
             rechecks = true;

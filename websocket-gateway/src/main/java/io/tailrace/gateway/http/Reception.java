@@ -46,7 +46,10 @@ final class Reception {
     private static final int MOST_TRUSTED = 1_000;
     private static final int UNAUTHORIZED = 401;
 
-    /** Tokens of log-in services are JWTs: header, claims and signature. Ours have two parts. */
+    /**
+     * The number of dots that identifies a JWT, which has a header, claims and a signature. The gateway's original
+     * token format has only one dot.
+     */
     private static final int DOTS_IN_JWT = 2;
 
     private record Trusted(KafkaPrincipal principal, long untilNs) {}
@@ -57,10 +60,16 @@ final class Reception {
     /** Recently verified logins by Authorization header, oldest first. */
     private final Map<String, Trusted> trusted = new LinkedHashMap<>();
 
-    /** The last identity without a password. Many clients come through one proxy, and can share the object. */
+    /**
+     * The most recent identity of a client without a login. It is reused, because many clients come from the same proxy
+     * address.
+     */
     private @Nullable Visitor last;
 
-    /** A failure of {@link #bearer} that says nothing about the token. */
+    /**
+     * A token cannot be verified yet, because this node has not loaded the revocations. It does not mean that the token
+     * is invalid.
+     */
     static final class NotReadyException extends RuntimeException {
         NotReadyException() {
             super("this node has not read the revoked tokens yet; try again", null, false, false);
@@ -117,8 +126,9 @@ final class Reception {
     }
 
     /**
-     * Whether a client without a login may still send a token in its first frame. Pages must do so, as must programs that use the browser
-     * client. They name the gateway's sub-protocol or come from another origin. All other clients get a login challenge.
+     * Returns true if a client without credentials may still send a token in its first frame, as the browser client
+     * does. That applies to clients that name the gateway's sub-protocol or come from another origin. All others get a
+     * login challenge.
      */
     boolean mayTellLater(HttpServerRequest request) {
         return token(request) == null
@@ -137,8 +147,8 @@ final class Reception {
     }
 
     /**
-     * Whether a client's token applies. Without authentication only tokens with keys or data do, so a page behaves in development as in
-     * production.
+     * Returns true if the client's token must be checked. If authentication is off, only JWTs and tokens with keys or
+     * data are, so that a page behaves in development as in production.
      */
     boolean minds(@Nullable String token) {
         return access.asksWho()

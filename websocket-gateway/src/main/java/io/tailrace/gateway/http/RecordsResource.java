@@ -164,7 +164,10 @@ final class RecordsResource {
         new SearchResource(shared).list(ctx, topic, partitions, SearchWish.parse(wish.encode()), start.start());
     }
 
-    /** Ignores unknown parameters, such as a number against caches, but rejects a misspelled one: its request would return the wrong records. */
+    /**
+     * Checks the names of query parameters. Unknown ones, such as cache busters, are ignored. A misspelling of a known
+     * one is rejected, because the request would return the wrong records.
+     */
     private static MultiMap known(MultiMap parameters) {
         for (String name : parameters.names()) {
             if (PARAMETERS.stream().noneMatch(name::equalsIgnoreCase)) {
@@ -211,7 +214,7 @@ final class RecordsResource {
         if (text.matches("\\d{1,15}")) {
             return Long.parseLong(text);
         }
-        // Decoding the query turned a plus sign into a space.
+        // Restore the plus sign of a zone offset, which URL decoding has turned into a space.
         String full = (text.matches("[\\d-]{10}") ? text + "T00:00" : text.replaceFirst("^([\\d-]{10}) ", "$1T"))
                 .replace(' ', '+');
         try {
@@ -289,7 +292,8 @@ final class RecordsResource {
         new RecordEncoder(TopicSchemas.of(shared.registry(), topic, HttpSite.visitor(ctx)))
                 .encode(records)
                 .onSuccess(encoded -> {
-                    if (mayWrite(ctx, name, encoded)) { // a token names keys as they are stored
+                    // Check again after encoding, because a token restricts the keys in their stored form.
+                    if (mayWrite(ctx, name, encoded)) {
                         write(ctx, name, found, encoded);
                     }
                 })

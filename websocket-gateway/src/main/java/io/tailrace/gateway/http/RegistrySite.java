@@ -30,7 +30,7 @@ final class RegistrySite {
 
     private static final Logger LOG = LoggerFactory.getLogger(RegistrySite.class);
 
-    /** The paths of Confluent's API, with those that this registry only rejects. */
+    /** The top-level paths of Confluent's API, including those that this registry does not support. */
     private static final List<String> ROOTS = List.of(
             "/subjects",
             "/schemas",

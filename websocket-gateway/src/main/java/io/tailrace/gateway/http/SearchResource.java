@@ -43,14 +43,14 @@ record SearchResource(Shared shared) {
     /** The time limit for listing records, which matters if few of them match. */
     private static final long LIST_NS = 10_000_000_000L;
 
-    /** Larger records are sent without a copy. */
+    /** Records up to this size are copied into the response; larger ones are sent without a copy. */
     private static final int COPIED_BYTES = 1 << 16;
 
     private static final String PATH = "/v1/topics/:topic/search";
 
     static final String OTHER_KEYS = "the token does not open the keys that the filter asks for";
 
-    /** Enough for the positions of ten thousand partitions. */
+    /** The maximum size of a request body, which is enough for the positions of ten thousand partitions. */
     private static final int MOST_BODY_BYTES = 1 << 20;
 
     void mount(Router router) {
@@ -95,8 +95,8 @@ record SearchResource(Shared shared) {
     }
 
     /**
-     * Responds with records in time order, for a client that will not continue the search. So it runs longer, and ends early only after some
-     * MiB.
+     * Responds with records in time order, for a client that cannot continue a partial search. The search therefore has
+     * a longer time limit, and otherwise stops early only after some MiB.
      *
      * @param asked the client's request
      * @param start the earliest position to search

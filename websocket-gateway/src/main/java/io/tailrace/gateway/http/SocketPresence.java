@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 /** The presence state of one WebSocket: its own members, and the rooms that it watches. */
 final class SocketPresence {
 
-    /** Enough to be unique in a cluster. */
+    /** The length of a member id, which is enough to be unique in a cluster. */
     private static final int ID_BYTES = 12;
 
     static final String FULL = "too many subscribers are present; subscribe without presence";
@@ -42,7 +42,7 @@ final class SocketPresence {
     private final SocketWriter writer;
     private final Consumer<ServerFrame> answer;
 
-    /** By subscription. */
+    /** This socket's entries in presence lists, by subscription id. */
     private final Map<Long, Member> members = new HashMap<>(2);
 
     private final Map<Long, Watch> watches = new HashMap<>(2);
@@ -74,7 +74,10 @@ final class SocketPresence {
         return member.id();
     }
 
-    /** @param secret known only to the client and this server, so others cannot derive the same id */
+    /**
+     * @param secret the value from which the member's id is derived. Only the client and this server know it, so others
+     *     cannot derive the same id
+     */
     static Member member(String secret, TopicImage topic, Filter filter, String data, Visitor visitor) {
         Room room = new Room(topic.id(), filter.key());
         return new Member(
@@ -102,7 +105,7 @@ final class SocketPresence {
         }
     }
 
-    /** A signal needs the permission to write a record with its key. */
+    /** Sends a signal to a room, if the client may write a record with the signal's key. */
     void signal(ClientFrame.Signal frame, Visitor visitor) {
         TopicFinder.Found found = shared.topics().find(frame.topic(), visitor, AclOperation.WRITE);
         TopicImage topic = found.topic();
@@ -132,7 +135,7 @@ final class SocketPresence {
         }
     }
 
-    /** The subscription has ended; the connection goes on. */
+    /** Removes a subscription's entry from the presence list, after the subscription has ended. */
     void vanish(long subscription) {
         Member member = members.remove(subscription);
         if (member != null) {
@@ -166,7 +169,7 @@ final class SocketPresence {
     /** A room, or the reason why the client may not see it. */
     record Found(@Nullable Room room, ErrorCode error, String text) {}
 
-    /** Visitors that may read the records may see the members. */
+    /** Returns the presence room of a topic or key, if the client may read its records. */
     static Found find(Shared shared, String name, @Nullable ByteBuffer key, Visitor visitor) {
         TopicFinder.Found found = shared.topics().find(name, visitor, AclOperation.READ);
         TopicImage topic = found.topic();
@@ -224,7 +227,10 @@ final class SocketPresence {
         List.copyOf(watches.keySet()).forEach(this::unwatch);
     }
 
-    /** Sends the changes from the list that the client has to the newest one. A slow client gets fewer steps, and nothing is queued for it. */
+    /**
+     * A client's watch of a presence list. It sends the difference between the list that the client has and the newest
+     * one, so a slow client skips intermediate states, and nothing is queued for it.
+     */
     private final class Watch implements Consumer<MemberList> {
 
         private final ClientFrame.Watch frame;
@@ -245,7 +251,7 @@ final class SocketPresence {
             tell();
         }
 
-        /** A slow client misses signals. */
+        /** Forwards a signal to the client, or drops it if the socket is full. */
         private void onSignal(Signals.Signal signal) {
             if (!writer.isFull() && watches.get(frame.id()) == this) {
                 writer.send(new ServerFrame.Signalled(frame.id(), signal));

@@ -93,8 +93,9 @@ final class SocketPublisher {
         }
         EncodingException why = EncodingException.of(encoded.cause());
         if (publishing != null && why.code().retriable()) {
-            socket.drain(
-                    1_000); // another node may have written the record: a refusal would shift the session's numbers
+            // Make the client reconnect and resend. Rejecting the record is unsafe: another node may already have
+            // written it, and the session's sequence numbers would then shift.
+            socket.drain(1_000);
         } else {
             publish(new PublishEvent.Refused(frame.seq(), why.code(), why.text()));
         }

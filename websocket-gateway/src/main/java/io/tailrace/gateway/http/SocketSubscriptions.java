@@ -220,7 +220,10 @@ final class SocketSubscriptions {
                 });
     }
 
-    /** Members of a group are left out, as they resume at the group's commits. */
+    /**
+     * Reports the positions of filtered subscriptions to the client. Group members are left out, because they resume at
+     * the group's committed offsets.
+     */
     void reportPositions() {
         hosts.forEach((id, host) -> {
             if (!groups.containsKey(id)) {

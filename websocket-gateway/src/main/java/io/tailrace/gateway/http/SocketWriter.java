@@ -24,16 +24,16 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the frames of one WebSocket (RFC 6455, section 5.2). It bypasses Vert.x, which would need a promise, a frame object and a flush per
- * frame. {@link Departures} sends all frames of an event loop turn in one write. All frames except the closing one take this path, so they
- * keep their order.
+ * Writes the frames of one WebSocket (RFC 6455, section 5.2). It bypasses Vert.x, which would need a promise, a frame
+ * object and a flush per frame. {@link Departures} sends all frames of an event loop turn in one write. All frames
+ * except the closing one take this path, so they keep their order.
  *
- * <p>A server does not mask frames, so records are copied unchanged from shared bytes. A message larger than the socket's queue limit goes in
- * fragments, each copied when the socket can accept it. So a large record for a thousand readers is in memory once. Later messages wait behind
- * it, with records as references to the shared bytes.
+ * <p>A server does not mask frames, so records are copied unchanged from shared bytes. A message larger than the
+ * socket's queue limit is sent in fragments, each copied when the socket can accept it. So a large record for a
+ * thousand readers is in memory once. Later messages wait behind it, and only refer to the shared bytes.
  *
- * <p>If the client supports it, records are compressed (RFC 7692), once for all receivers: see {@link Deflate}. Other frames are short and
- * stay uncompressed.
+ * <p>If the client supports it, records are compressed (RFC 7692), once for all receivers: see {@link Deflate}. Other
+ * frames are short and stay uncompressed.
  *
  * <p>Belongs to the socket's event loop.
  */
@@ -66,7 +66,10 @@ final class SocketWriter {
 
     private static final byte[] NOTHING = {};
 
-    /** The number of ids with precomputed heads. Clients count from 0 or 1, and most have few subscriptions. */
+    /**
+     * The first bytes of a data message are precomputed for the subscription ids below this number. Clients number
+     * their subscriptions from 0 or 1, and most have few.
+     */
     private static final int SHARED_HEADS = 16;
 
     private static final byte[][] JSON_HEADS = firstHeads(false);
@@ -81,7 +84,7 @@ final class SocketWriter {
     private final @Nullable FileDescriptor direct;
     private final Runnable onDrained;
 
-    /** Whether {@link #depart} is scheduled. Until it runs, {@link Departures#at} has the pending output for the ticket. */
+    /** Whether this socket has output that waits in {@link Departures} to be sent. */
     private boolean departs;
 
     private int ticket;
@@ -101,7 +104,7 @@ final class SocketWriter {
         private @Nullable Message first;
         private @Nullable Message last;
 
-        /** Their size, including frame headers. */
+        /** The size of these messages, including frame headers. */
         private int bytes;
 
         private Departure(SocketWriter writer) {
@@ -188,7 +191,7 @@ final class SocketWriter {
         return id >= 0 && id < first.length ? first[(int) id] : dataHead(binary, id);
     }
 
-    /** As {@link #dataHead}, for {@link #sendPacked}. */
+    /** Like {@link #dataHead}, as the start of a compressed message for {@link #sendPacked}. */
     byte[] packedDataHead(long id) {
         byte[][] first = binary ? PACKED_BINARY_HEADS : PACKED_JSON_HEADS;
         return id >= 0 && id < first.length ? first[(int) id] : Deflate.stored(dataHead(binary, id));
@@ -212,7 +215,7 @@ final class SocketWriter {
                 : ("{\"type\":\"data\",\"id\":" + id + ",").getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Returns the view that encodes records for this socket. */
+    /** Returns this socket's encoding and compression, combined with a filter. */
     View view(Filter filter) {
         return new View(binary ? Encoding.BINARY_FRAME : Encoding.JSON_FRAME, filter, socket.takesPacked());
     }

@@ -69,7 +69,8 @@ final class SubscriptionStart {
             starts.put(match.partition(), new StartPoint.At(Position.at(match.offset())));
             Buffer body = match.json();
             if (body != null && !view.showsBatches()) {
-                // After a partition's last match, no record up to the end matches this subscriber.
+                // After a partition's last match, continue at the end of the searched range, because no record in
+                // between matches.
                 Position next = Position.at(ends.getOrDefault(match.partition(), match.offset() + 1));
                 Position at = Position.at(match.offset());
                 ends.put(match.partition(), match.offset());

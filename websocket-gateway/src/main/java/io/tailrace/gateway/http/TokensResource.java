@@ -30,7 +30,7 @@ record TokensResource(Access access, Revocations revocations) {
     private static final String PATH = "/v1/tokens";
     private static final int MOST_BODY_BYTES = 64 * 1024;
 
-    /** A token has to fit into the headers of a request. */
+    /** The maximum length of a token, which must fit into the headers of a request. */
     private static final int MAX_TOKEN_CHARS = 14_000;
 
     void mount(Router router) {

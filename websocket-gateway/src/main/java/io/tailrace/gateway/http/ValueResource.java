@@ -62,14 +62,15 @@ record ValueResource(Shared shared) {
         if ((text == null) == (base64 == null)) {
             throw BadFrameException.of("name the key by either key or keyBase64");
         }
-        // Decoding the query turned a plus sign into a space.
+        // Restore the plus signs of Base64, which URL decoding has turned into spaces.
         return Objects.requireNonNull(
                 ClientFrames.key(base64 == null ? text : JsonObject.of("base64", base64.replace(' ', '+'))));
     }
 
     private static Future<Void> respond(RoutingContext ctx, History.Result result) {
         if (result.isPartial()) {
-            // A newer record can be in the part that was not searched.
+            // Do not return the result of an incomplete search, because a newer record may be in the part that was not
+            // searched.
             Answers.error(
                     ctx.response(),
                     ErrorCode.UNAVAILABLE,

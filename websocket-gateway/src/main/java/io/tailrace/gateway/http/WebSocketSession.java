@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSession.Client {
 
-    /** Silence, pongs included, after which a connection is dead. */
+    /** A connection counts as dead after this long without any message or pong. */
     private static final long SILENCE_MS = 60_000;
 
     private static final long HELLO_MS = 10_000;
@@ -199,7 +199,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
             publisher().publish(new PublishEvent.Refused(bad.seq().getAsLong(), bad.code(), bad.text()));
             return;
         }
-        // An id in use belongs to the open subscription, which goes on.
+        // Omit the id from the error if an open subscription uses it, because the client would end that subscription.
         boolean inUse = bad.id().isPresent() && isInUse(bad.id().getAsLong());
         OptionalLong id = inUse ? OptionalLong.empty() : bad.id();
         answer(new ServerFrame.Failed(id, OptionalLong.empty(), bad.code(), bad.text()));
@@ -273,7 +273,10 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         holdUntil(bearer.get(), () -> welcome(hello, bearer));
     }
 
-    /** Continues when the future is complete, and reads nothing until then; messages that had been read follow in order. */
+    /**
+     * Stops reading from the socket until the future completes, and then runs {@code next}. Messages that were already
+     * read are handled after that, in order.
+     */
     void holdUntil(Future<?> done, Runnable next) {
         held = new ArrayList<>();
         socket.pause();
@@ -358,7 +361,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         entered.ifPresent(it -> {
             PublishHost host = new PublishHost(it.session(), shared, visitor, this);
             publishing = host;
-            publisher = null; // a bad frame before hello can have made one without the session
+            publisher = null; // Drop any publisher that an invalid frame before hello has created without the session
             host.connect(named.orElseThrow().producerId());
         });
     }

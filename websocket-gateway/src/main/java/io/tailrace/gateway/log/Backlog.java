@@ -22,25 +22,34 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queues the reads for lagging subscribers of one event loop. The number of concurrent reads is limited, which bounds their
- * memory. Subscribers that need the same part of a partition share one read and one decompression, so each read serves more of
- * them as their number grows. They then stay together, because they need the same next position.
+ * Queues the reads for lagging subscribers of one event loop. The number of concurrent reads is limited, which bounds
+ * their memory. Subscribers that need the same part of a partition share one read and one decompression, so each read
+ * serves more of them as their number grows. They keep sharing afterwards, because they then have the same position.
  */
 final class Backlog {
 
     /** Maximum concurrent reads. Each holds at most one batch and its encoded form. */
     static final int PARALLEL = 32;
 
-    /** Kept low, so that readers queue up and can share a read. */
+    /**
+     * The maximum number of concurrent reads of one partition. It is low, so that readers queue up and can share a
+     * read.
+     */
     static final int PARALLEL_OF_ONE_PARTITION = 4;
 
     /** How many offsets a reader may be ahead of the first in the queue and still share its read. One read covers about this many. */
     static final long REACH = 20_000;
 
-    /** Results with records that are delivered before other tasks of the event loop run. Each costs a write. */
+    /**
+     * The number of results with records that are delivered before other tasks of the event loop may run. Each costs a
+     * socket write.
+     */
     private static final int AT_ONCE = 128;
 
-    /** This many empty results cost as much as one with records. They must be delivered quickly, or the log's end moves before the last one. */
+    /**
+     * For that limit, this many results without records count as one with records. They must be delivered quickly, or
+     * the log grows before the last reader has reached its end.
+     */
     private static final int EMPTY_ONES = 16;
 
     private final Reading reading;
@@ -59,7 +68,10 @@ final class Backlog {
     /** Performs one read for a group of readers. */
     interface Reading {
 
-        /** Never fails. Readers without an outcome were not served. The first reader gets one, or stays first in the queue. */
+        /**
+         * Reads once for the group. Never fails. Readers that are missing from the result stay in the queue, and the
+         * first reader then keeps its place.
+         */
         Future<Map<Reader, ReadOutcome<Buffer>>> read(PartitionKey partition, Group group);
     }
 
@@ -67,8 +79,8 @@ final class Backlog {
      * The readers that share one read.
      *
      * @param first the reader that determines where the read starts
-     * @param readers all readers, including the first. None is before it, and those at its offset have its epoch or none. Either all want
-     *     stored batches or none does
+     * @param readers all readers, including the first. No reader's offset is lower than the first's, and those with the
+     *     same offset have the same leader epoch or none. Either all want stored batches or none does
      * @param latestPerKey whether earlier records of a key are omitted; the group then has only the first reader
      */
     record Group(Reader first, Set<Reader> readers, boolean latestPerKey) {}

@@ -9,8 +9,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of a {@link Tail} that use the same view. Usually there is only one, because few subscribers filter by the same
- * key.
+ * The subscribers of a {@link Tail} that have the same filter and encoding. Usually there is only one, because few
+ * subscribers filter by the same key.
  */
 final class FilterGroup {
 
@@ -21,14 +21,20 @@ final class FilterGroup {
     /** The further members, in order of arrival; null while there are none. */
     private @Nullable Set<TailMember> more;
 
-    /** The positions of members that joined during a pass, which may not include them; null if there are none. */
+    /**
+     * The positions of the subscribers that joined while a shared read was being decoded, which may not include them;
+     * null if there are none.
+     */
     private @Nullable Map<TailMember, Position> joined;
 
     FilterGroup(boolean isNew) {
         this.joined = isNew ? new HashMap<>(2) : null;
     }
 
-    /** Whether the running pass does not serve this group. */
+    /**
+     * Returns true if this group was created while the current shared read was being decoded, so that this read has
+     * nothing for it.
+     */
     boolean isNew() {
         return joined != null;
     }
@@ -87,12 +93,18 @@ final class FilterGroup {
         return all;
     }
 
-    /** Returns the position up to which a member was served, given that the others of its view were served up to {@code served}. */
+    /**
+     * Returns the position up to which a subscriber has its records. That is {@code served}, the position of the whole
+     * group, unless the subscriber has just joined.
+     */
     Position served(TailMember member, Position served) {
         return joined == null ? served : joined.getOrDefault(member, served);
     }
 
-    /** Ends a pass. Removes the members that joined before {@code next} and so missed it, and returns them with their positions. */
+    /**
+     * Called when a shared read was delivered up to {@code next}. Removes the subscribers that joined at an earlier
+     * position and missed that read, and returns them with their positions.
+     */
     Map<TailMember, Position> settle(Position next) {
         Map<TailMember, Position> missed = new HashMap<>();
         if (joined != null) {

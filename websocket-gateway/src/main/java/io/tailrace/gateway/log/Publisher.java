@@ -102,7 +102,11 @@ public final class Publisher {
         record NotKnown(String why) implements Outcome {}
     }
 
-    /** Writes records as one batch of an idempotent producer. Never fails. @param sequence of the first */
+    /**
+     * Writes records as one batch of an idempotent producer. Never fails.
+     *
+     * @param sequence the sequence number of the first record
+     */
     public Future<Outcome> write(
             TopicImage topic, int partition, long producerId, int sequence, List<NewRecord> records) {
         MemoryRecords batch = MemoryRecords.withIdempotentRecords(
@@ -112,7 +116,10 @@ public final class Publisher {
                 .otherwise(lost -> new Outcome.NotKnown(LOST));
     }
 
-    /** Leadership errors leave the outcome unknown, as the former leader may have written the batch. The cluster image shows deleted topics. */
+    /**
+     * Converts an append result to an outcome. After a leadership error the outcome is unknown, because the former
+     * leader may have written the batch. Deleted topics are detected from the cluster image instead.
+     */
     private static Outcome outcome(Append.Result result, String text) {
         return switch (result.error()) {
             case NONE -> new Outcome.Written(result.baseOffset());

@@ -39,17 +39,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The revoked users of the cluster. A revocation is a record in {@link Token#REVOCATIONS_TOPIC}, which the first one creates. Each node
- * follows that topic, so revocations reach all nodes at once and survive restarts. Any thread may call the public methods.
+ * The revoked users of the cluster. A revocation is a record in {@link Token#REVOCATIONS_TOPIC}, which is created by
+ * the first revocation. Each node follows that topic, so revocations reach all nodes at once and survive restarts. Any
+ * thread may call the public methods.
  */
 public final class Revocations {
 
     private static final Logger LOG = LoggerFactory.getLogger(Revocations.class);
 
-    /** Outlasts every token that was issued before a revocation. */
+    /** How long a revocation is kept, which is longer than any token issued before it can live. */
     private static final long RETENTION_MS = TimeUnit.SECONDS.toMillis(Token.MAX_SECONDS) + TimeUnit.HOURS.toMillis(1);
 
-    /** Further users are refused, as dropping one would let it in again. */
+    /**
+     * The maximum number of revoked users. Further revocations are rejected, because dropping an old one would make its
+     * tokens valid again.
+     */
     private static final long MAX_USERS = Math.clamp(Runtime.getRuntime().maxMemory() / 4096, 10_000, 1_000_000);
 
     private static final long PURGE_MS = 60_000;
@@ -108,7 +112,10 @@ public final class Revocations {
         closed = true;
     }
 
-    /** Revokes the tokens that a maker has issued for a name until now. Completes on the caller's context when that is durable. */
+    /**
+     * Revokes all tokens that {@code maker} has issued so far for the end user {@code name}. Completes on the caller's
+     * context when that is durable.
+     */
     public Future<Void> revoke(String maker, String name) {
         long nowMs = System.currentTimeMillis();
         byte[] value = JsonObject.of("issuer", maker, "name", name, "at", nowMs)

@@ -10,12 +10,12 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 
 /**
- * Delivers the chunks of one pass to a few members at a time. Other work on the event loop, including Kafka clients, then does not wait for
- * ten thousand writes.
+ * Delivers the records of one shared read to its subscribers, a few at a time. Other work on the event loop, including
+ * Kafka clients, then does not wait for ten thousand writes.
  */
 final class Serving {
 
-    /** About a millisecond of writing. */
+    /** The number of subscribers to serve before other tasks may run, which is about a millisecond of writing. */
     private static final int AT_ONCE = 128;
 
     private static final TailMember[] NOBODY = {};
@@ -25,14 +25,19 @@ final class Serving {
     private final Executor later;
     private final Iterator<Map.Entry<View, List<Chunk<Buffer>>>> views;
 
-    /** The filter group that is being served, with its chunks and members. */
+    /**
+     * The group of subscribers with one filter that is being served. The next fields hold its chunks and its members.
+     */
     private FilterGroup cohort = new FilterGroup(false);
 
     private List<Chunk<Buffer>> chunks = List.of();
     private TailMember[] members = NOBODY;
     private int served;
 
-    /** @param cohorts the live map; a member that joins during the delivery has already read to the end of this pass */
+    /**
+     * @param cohorts the subscribers by filter and encoding. The map may change during the delivery; a subscriber that
+     *     joins meanwhile already has these records
+     */
     Serving(int partition, Map<View, FilterGroup> cohorts, Map<View, List<Chunk<Buffer>>> chunks, Executor later) {
         this.partition = partition;
         this.cohorts = cohorts;

@@ -11,14 +11,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The subscribers of one event loop that are at the end of a partition, with any filter. A subscriber costs one write for the
- * records that it gets, and nothing for the others.
+ * The subscribers of one event loop that are at the end of a partition, with any filter. A subscriber costs one write
+ * for the records that it gets, and nothing for the others.
  *
- * <p>A tail buffers nothing. A subscriber that cannot take a chunk leaves, reads on its own from its position, and rejoins at the
- * end.
+ * <p>A tail buffers nothing. A subscriber that cannot take a chunk leaves, reads on its own from its position, and
+ * rejoins at the end.
  *
- * <p>A view that is added during a pass of the {@link TailReader} gets nothing from that pass. Its members read once more on
- * their own, unless they are already past it.
+ * <p>The {@link TailReader} reads and decodes new records in passes. A subscriber with a new filter that joins during a
+ * pass gets nothing from it. It reads these records on its own, unless it is already past them.
  */
 final class Tail {
 
@@ -28,16 +28,22 @@ final class Tail {
     private final Runnable onClose;
     private final Map<View, FilterGroup> groups = new HashMap<>();
 
-    /** The views that were added during the running pass. */
+    /** The filters and encodings that were added while the current shared read was being decoded. */
     private final List<View> fresh = new ArrayList<>();
 
-    /** The position after the last pass that this tail served. */
+    /** The position after the last shared read that this tail has started to deliver. */
     private Position position = Position.at(0);
 
-    /** The position after the last pass that all members have got. It is behind {@link #position} during a delivery. */
+    /**
+     * The position after the last shared read that all subscribers have received. It is behind {@link #position} during
+     * a delivery.
+     */
     private Position delivered = Position.at(0);
 
-    /** The number of that pass, or of the last one before this tail was attached. */
+    /**
+     * The sequence number of the last shared read that all subscribers have received, or of the last one before this
+     * tail was attached.
+     */
     private long passed;
 
     private boolean serving;
@@ -91,7 +97,7 @@ final class Tail {
         }
     }
 
-    /** See {@link Tails#served}. */
+    /** Returns the position up to which a subscriber has received all its records; null if it is not in this tail. */
     @Nullable
     Position served(TailMember member, View view) {
         FilterGroup group = groups.get(view);
@@ -103,7 +109,11 @@ final class Tail {
         reader.remove(view);
     }
 
-    /** @param number the sequence number of the pass */
+    /**
+     * Delivers the result of a shared read to the subscribers.
+     *
+     * @param number the sequence number of that read
+     */
     void serve(Pass pass, long number) {
         if (closed) {
             reader.served();

@@ -20,20 +20,22 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the end of a partition once for the whole node: one long poll, one decompression and one encoding. The bytes go to the
- * {@link Tail} of each event loop with subscribers there.
+ * Reads the end of a partition once for the whole node: one long poll, one decompression and one encoding. The bytes go
+ * to the {@link Tail} of each event loop with subscribers there.
  *
  * <pre>
  *   round ──► waiting read ──► pass (on a worker) ──► served by each tail ──► round …
  * </pre>
  *
- * <p>A pass serves the views that existed when it began. A later view might match only some of its records, so it waits for the
- * next pass; see {@link #add}. That pass begins when all tails have served this one.
+ * <p>Each read is decoded in one pass, for the filters and encodings ({@link View}s) that existed when the pass began.
+ * A view that is added later waits for the next pass; see {@link #add}. That pass begins when all tails have delivered
+ * this one.
  *
- * <p>A reader keeps no records. If it fails or makes no progress, it ends together with its tails. Their members then read on
- * their own and get the error.
+ * <p>A reader keeps no records. If it fails or makes no progress, it ends together with its tails. Their members then
+ * read on their own and get the error.
  *
- * <p>It reads and publishes on the event loop that created it. A lock guards the list of tails, because they run on other loops.
+ * <p>It reads and publishes on the event loop that created it. A lock guards the list of tails, because they run on
+ * other loops.
  */
 final class TailReader {
 
@@ -50,29 +52,35 @@ final class TailReader {
     private final Runnable onClose;
     private final Interests interests = new Interests();
 
-    /** This lock guards this field and the following ones, except {@code unserved} and those that belong to the home event loop. */
+    /**
+     * The attached tails. This object's lock guards this field and the following ones, except {@code unserved} and
+     * those that belong to the reader's event loop.
+     */
     private final List<Tail> tails = new ArrayList<>();
 
     private @Nullable Position position;
 
-    /** The number of the newest pass that has begun; 0 if none has. */
+    /** The sequence number of the newest shared read whose decoding has begun; 0 if none has. */
     private long begun;
 
-    /** The number of the newest pass that was handed to the tails. */
+    /** The sequence number of the newest shared read that was handed to the tails. */
     private long handedOut;
 
-    /** Whether some tail has yet to serve the newest pass. */
+    /** Whether some tail has yet to deliver the newest shared read. */
     private boolean passing;
 
     private boolean closed;
 
-    /** The tails that have yet to serve the pass, plus one for the minimum time between reads. */
+    /**
+     * A countdown to the next read: the tails that have yet to deliver the last one, plus one until the minimum time
+     * between reads has passed.
+     */
     private final AtomicInteger unserved = new AtomicInteger();
 
-    /** Belongs to the home event loop. */
+    /** The handle with which the waiting read is released. Only the reader's event loop uses it. */
     private ReadGate gate = new ReadGate(1);
 
-    /** Whether a read waits for records. Belongs to the home event loop. */
+    /** Whether a read is waiting for records. Only the reader's event loop uses it. */
     private boolean reading;
 
     TailReader(TailHome home, PartitionKey partition, Runnable onClose) {
@@ -85,10 +93,10 @@ final class TailReader {
     sealed interface Attached {
 
         /**
-         * The tail receives every pass from now on.
+         * The tail is attached, and receives every shared read from now on.
          *
-         * @param position where the next pass begins
-         * @param skippedPass the number of the last pass that the tail does not receive
+         * @param position where the next read begins
+         * @param skippedPass the sequence number of the last read that the tail does not receive
          */
         record At(Position position, long skippedPass) implements Attached {}
 
@@ -141,7 +149,10 @@ final class TailReader {
         }
     }
 
-    /** Adds a view, once for each tail. Returns the number of a running pass that does not include it, or 0. */
+    /**
+     * Registers a filter and encoding; each tail does so once for each. Returns the sequence number of a read that is
+     * already being decoded without it, or 0.
+     */
     synchronized long add(View view) {
         interests.add(view);
         return passing ? begun : 0;
@@ -151,7 +162,7 @@ final class TailReader {
         interests.remove(view);
     }
 
-    /** Begins a pass. Returns its position, or null if the reader is closed. */
+    /** Starts decoding a read. Returns its start position, or null if the reader is closed. */
     private synchronized @Nullable Position begin() {
         if (closed) {
             return null;
@@ -161,7 +172,7 @@ final class TailReader {
         return position;
     }
 
-    /** A pass's number, and the tails that receive it: all that are attached now. */
+    /** The sequence number of a decoded read, and the tails that receive it. */
     private record Telling(List<Tail> tails, long number) {}
 
     private synchronized Telling tell(Pass pass) {
@@ -229,7 +240,10 @@ final class TailReader {
         home.inNextRound(this::served);
     }
 
-    /** One tail has served the pass, or the pace allows the next one; on any event loop. */
+    /**
+     * Counts down to the next read. It is called, on any event loop, when a tail has delivered the last read, and when
+     * the minimum time between reads has passed.
+     */
     void served() {
         if (unserved.decrementAndGet() == 0) {
             over();

@@ -24,7 +24,10 @@ public final class TailReaders {
         homes.add(home);
     }
 
-    /** Returns a partition's reader; a home must be open. Partitions of one log shard share a home, so one turn handles all replies of that shard. */
+    /**
+     * Returns a partition's reader. An event loop must have been registered with {@link #open}. Partitions of one log
+     * shard are read on the same event loop, so that it handles that shard's replies together.
+     */
     TailReader of(PartitionKey partition) {
         return readers.computeIfAbsent(partition, this::make);
     }

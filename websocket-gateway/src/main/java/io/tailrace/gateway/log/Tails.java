@@ -60,7 +60,7 @@ public final class Tails {
                 case TailReader.Attached.Past past -> {
                     return null;
                 }
-                case TailReader.Attached.Closed gone -> {} // the reader is being removed, or already is
+                case TailReader.Attached.Closed gone -> {} // the reader has just closed; try again with a new one
             }
         }
     }

@@ -13,9 +13,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of all rooms, and the nodes at which they are. A client that changes its node is at both for a moment, and does not leave.
+ * The members of all presence rooms, and the nodes to which they are connected. A client that reconnects to another
+ * node is briefly at both, so it does not leave its room.
  *
- * <p>No I/O and no clock. One thread.
+ * <p>Pure; not thread-safe.
  */
 final class Attendance {
 

@@ -21,7 +21,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.kafka.common.Uuid;
 
-/** Counts the pages and other HTTP subscribers of this node, and collects the counts of all nodes for the console. Thread-safe. */
+/**
+ * Counts the browsers and other HTTP subscribers of this node, and collects the counts of all nodes for the console.
+ * Thread-safe.
+ */
 public final class Audience {
 
     private static final int MAX_REJECTIONS = 20;
@@ -75,7 +78,10 @@ public final class Audience {
                 new JsonArray(List.copyOf(rejections)));
     }
 
-    /** Requests the report of each live node. The future of a node fails if it does not answer, as those of earlier releases do not. */
+    /**
+     * Requests the report of each live node. A node's future fails if it does not respond, which is the case for nodes
+     * of earlier releases.
+     */
     public Map<Integer, Future<JsonObject>> reports() {
         Map<Integer, Future<JsonObject>> reports = new TreeMap<>(Map.of(nodeId, Future.succeededFuture(report())));
         for (BrokerImage node : metadata.image().brokers().values()) {

@@ -99,7 +99,9 @@ final class PeerLink {
             run = "";
             changed.clear();
             if (answer.succeeded()) {
-                beat(); // the other node has lost this one's state; if it is unreachable, the next heartbeat retries
+                // The other node has lost our members, so resend all at once. After a failure, the next heartbeat does
+                // that.
+                beat();
             }
         });
     }

@@ -59,7 +59,10 @@ final class PeerMembers {
                 json.getLong("since"));
     }
 
-    /** Applies a message. Returns false if it continues a run that began with a message that this node missed. */
+    /**
+     * Applies a message. Returns false if this node has missed the sender's last full resend, so that the sender must
+     * resend all members.
+     */
     boolean hear(JsonObject json, long nowMs) {
         heardMs = nowMs;
         if (json.getBoolean("begins")) {

@@ -25,10 +25,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The members of the whole cluster, for all event loops of this node. Each node sends its own members to every other one, so any node answers for all. Any thread.
+ * The members of the whole cluster, for all event loops of this node. Each node sends its own members to every other
+ * one, so any node answers for all. Thread-safe.
  *
- * <p>A node sends a message to another one when the one before is answered. What changes meanwhile goes with the next message, and a member that came and left again is not in it.
- * After a failure the node sends all of its members again.
+ * <p>A node has at most one message in flight to each other node. Changes in the meantime go into the next message,
+ * which omits members that have joined and left again. After a failure the node sends all of its members again.
  */
 public final class Presence implements Shareable {
 
@@ -51,7 +52,7 @@ public final class Presence implements Shareable {
     private static final long SLOW_PACE_MS = 1_000;
     private static final int MANY_WATCHERS = 100;
 
-    /** Frames that are written in one turn of an event loop. */
+    /** The number of watchers that are notified before other tasks of the event loop may run. */
     private static final int AT_ONCE = 128;
 
     private static final long MOST_HEAP_BYTES =
@@ -78,7 +79,7 @@ public final class Presence implements Shareable {
     private static final class Own {
         private int times;
 
-        /** Counts its departures, so that only the grace period of the last one removes it. */
+        /** Counts how often the member has left, so that only the latest grace period removes it. */
         private int left;
     }
 
@@ -188,7 +189,7 @@ public final class Presence implements Shareable {
         });
     }
 
-    /** The watcher may be called once more. */
+    /** Removes a watcher. It may still be called once more. */
     public void unwatch(Room room, Context caller, Consumer<MemberList> watcher) {
         context.runOnContext(here -> {
             Watched it = watched.get(room);
@@ -308,7 +309,7 @@ public final class Presence implements Shareable {
                         LOG.debug("node {} does not know the members of this one; they are sent again", node, lost));
     }
 
-    /** A message of another node about its members. */
+    /** Handles another node's message about its members. */
     private void hear(Message<JsonObject> message) {
         JsonObject report = message.body();
         int node = report.getInteger("from");

@@ -31,7 +31,7 @@ public final class Signals {
 
     private static final Logger LOG = LoggerFactory.getLogger(Signals.class);
 
-    /** The limit for deliveries that wait for an event loop, and that for messages to each other node. */
+    /** The maximum number of deliveries that wait for one event loop, and of messages in flight to one other node. */
     private static final int MAX_IN_FLIGHT = 4096;
 
     private static final long TIMEOUT_MS = 2_000;
@@ -67,7 +67,7 @@ public final class Signals {
         });
     }
 
-    /** The listener may be called once more. */
+    /** Removes a listener. It may still be called once more. */
     public void remove(Room room, Listener listener) {
         listeners.computeIfPresent(room, (it, all) -> all.remove(listener) && all.isEmpty() ? null : all);
     }

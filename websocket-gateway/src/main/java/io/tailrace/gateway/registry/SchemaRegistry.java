@@ -14,6 +14,6 @@ public interface SchemaRegistry extends SchemaLookup {
     /** Handles a request with the visitor's rights. Completes on the caller's context; a rejected request fails with a {@link RegistryException}. */
     Future<RegistryResponse> answer(RegistryRequest request, Visitor visitor);
 
-    /** Returns about the heap that a request and its response take. */
+    /** Estimates the heap that a request and its response take. */
     long heapBytes(RegistryRequest request);
 }

@@ -10,9 +10,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Plans a search of several partitions so that matches come in time order, newest or oldest first. It always reads from the partition that may
- * hold the next record. It releases a match when no other partition can have one before it. Where timestamps within a partition are out of
- * order, matches come in the order of the reads.
+ * Plans a search of several partitions so that matches come in time order, newest or oldest first. It always reads from
+ * the partition that may hold the next record. It returns a match once no other partition can have one that sorts
+ * before it. Where timestamps within a partition are out of order, matches come in the order of the reads.
  *
  * <p>Another request continues the search with {@link #rest()}. The server keeps no state in between.
  */
@@ -20,7 +20,10 @@ public final class SearchPlan {
 
     private static final int LONGEST_PIECE = 1 << 16;
 
-    /** A piece below the first size is too short to be worth a read. One above the second takes too long. */
+    /**
+     * The bounds for the bytes of one offset range. Ranges grow if they hold less than the first value, and shrink if
+     * they hold more than the second.
+     */
     private static final int FEW_BYTES = 1 << 19;
 
     private static final int MANY_BYTES = 1 << 21;
@@ -70,9 +73,11 @@ public final class SearchPlan {
     }
 
     /**
-     * Records that a piece was searched, or its first part if the oldest records come first.
+     * Records that an offset range was searched. If the oldest records come first, it may be only the first part of the
+     * planned range.
      *
-     * @param edgeMs the time of its oldest record if the newest come first, else of its newest; {@link Range#UNKNOWN} if it had none
+     * @param edgeMs the time of its oldest record if the newest come first, else of its newest; {@link Range#UNKNOWN}
+     *     if it had none
      */
     public void read(Piece done, long edgeMs, long bytes, List<Match> matches) {
         Range range = ranges.get(done.partition());
@@ -99,8 +104,8 @@ public final class SearchPlan {
     }
 
     /**
-     * Adds matches with timestamps that are made monotonic within their partition. So they are taken in offset order, and the rest of a
-     * partition stays one range.
+     * Adds matches, with their timestamps adjusted to be monotonic within their partition. So they are returned in
+     * offset order, and the unsearched part of a partition stays one range.
      *
      * @param besideMs the timestamp of the adjacent records that were searched before
      * @return the timestamp of the last match in search order
@@ -115,13 +120,13 @@ public final class SearchPlan {
         return edge;
     }
 
-    /** The one of two times that comes later in this search. */
+    /** Returns whichever of two timestamps comes later in this search's order. */
     private long later(long one, long other) {
         return one == Range.UNKNOWN ? other : newestFirst ? Math.min(one, other) : Math.max(one, other);
     }
 
     /**
-     * Shortens the following pieces after one was too large. They grow again when they hold little.
+     * Shortens the following offset ranges after one was too large. They grow again when they hold little data.
      *
      * @param records a suitable number of records
      */
@@ -135,7 +140,7 @@ public final class SearchPlan {
         ranges.remove(partition);
     }
 
-    /** Removes and returns up to {@code wanted} matches with a final place in the order. */
+    /** Removes and returns up to {@code wanted} matches that no unsearched record can precede. */
     public List<Match> take(int wanted) {
         List<Match> first = found.subList(0, Math.min(wanted, certain()));
         List<Match> taken = List.copyOf(first);
@@ -148,7 +153,7 @@ public final class SearchPlan {
         found.addAll(matches);
     }
 
-    /** Sorts the matches, and returns how many have a final place in the order. */
+    /** Sorts the matches, and returns how many of them no unsearched record can precede. */
     private int certain() {
         found.sort(order);
         Optional<Range> next = foremost();

@@ -2,10 +2,10 @@
 package io.tailrace.gateway.session;
 
 /**
- * Limits the rate of new connections when many clients reconnect at once, for example after a node failed. It is a token bucket,
- * stored as the time at which it is full again (the virtual scheduling of ITU-T I.371). If it is empty, a client waits for a
- * token of its own. If too many wait, the client gets a time to retry. These times are spaced out, so clients return no faster
- * than they can be admitted.
+ * Limits the rate of new connections when many clients reconnect at once, for example after a node failed. It is a
+ * token bucket, stored as the time at which it is full again (the virtual scheduling of ITU-T I.371). If it is empty, a
+ * client waits until its token is added. If too many wait, the client gets a time to retry. These times are spaced out,
+ * so clients return no faster than they can be admitted.
  *
  * <p>Pure; belongs to one event loop.
  */

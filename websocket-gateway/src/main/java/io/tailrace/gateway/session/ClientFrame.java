@@ -94,7 +94,7 @@ public sealed interface ClientFrame {
     }
 
     /**
-     * Lists the subscribers that are present, and then those that come and go.
+     * Subscribes to a presence list: the server sends its current members, and then those that join and leave.
      *
      * @param key only those that subscribed to this key; null for all of the topic
      */

@@ -32,7 +32,7 @@ public final class Credit {
         bytes = Math.min(UNLIMITED, bytes + Math.min(UNLIMITED, moreBytes));
     }
 
-    /** Whether a read could be granted anything. */
+    /** Returns true if unreserved credit is left, in both records and bytes. */
     public boolean isLeft() {
         return freeRecords() > 0 && freeBytes() > 0;
     }
@@ -45,7 +45,8 @@ public final class Credit {
     /**
      * Reserves credit for a read. Call it only while {@link #isLeft}.
      *
-     * @param share the number of readers that share the credit; none gets all of it, so a slow read does not block the others
+     * @param share the number of partitions that want to read. The credit is divided among them, so that a slow read
+     *     does not block the others
      */
     public Grant reserve(int maxRecords, int maxBytes, int share) {
         int parts = Math.min(share, 4);

@@ -64,7 +64,7 @@ public record Filter(
         LE,
         GT,
         GE,
-        /** Only for strings. */
+        /** Tests whether a string field begins with the operand. */
         PREFIX
     }
 

@@ -23,7 +23,8 @@ public record NewRecord(
     }
 
     /**
-     * The subjects by which JSON is encoded: empty for the one that is named after the topic, null for a part that stays as it is.
+     * Selects the schemas with which the JSON of key and value is encoded. An empty subject means the topic's own, such
+     * as {@code orders-value}; null means that this part is stored as it is.
      *
      * @param message the value's Protobuf message; null for the first one
      */

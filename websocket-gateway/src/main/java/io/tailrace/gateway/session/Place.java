@@ -41,7 +41,10 @@ final class Place {
     @Nullable
     StartPoint again;
 
-    /** The position as primitives. A new object per delivery, referenced from ten thousand old objects, would dominate garbage collection. */
+    /**
+     * The position, stored as primitives. A new object for each delivery, referenced from ten thousand old objects,
+     * would dominate garbage collection.
+     */
     private long offset = UNKNOWN;
 
     private int leaderEpoch;

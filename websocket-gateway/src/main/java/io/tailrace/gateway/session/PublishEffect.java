@@ -12,13 +12,13 @@ public sealed interface PublishEffect {
     /** Send a frame to the client. */
     record Tell(ServerFrame frame) implements PublishEffect {}
 
-    /** Ask the client to confirm that it has received all earlier frames; the result is Heard. */
+    /** Ask the client to confirm that it has received all earlier frames; the result is {@link PublishEvent.Heard}. */
     record Probe(long number) implements PublishEffect {}
 
     /** Write records as one batch; the result is Written, NotWritten, OutOfOrder or NotKnown. */
     record Write(PublishEvent.Lane lane, long producerId, int sequence, List<NewRecord> records)
             implements PublishEffect {}
 
-    /** Send Due after a pause. */
+    /** Send {@link PublishEvent.Due} after a pause, to retry the partition's batch. */
     record Wait(PublishEvent.Lane lane) implements PublishEffect {}
 }

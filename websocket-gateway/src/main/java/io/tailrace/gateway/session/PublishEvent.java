@@ -21,7 +21,7 @@ public sealed interface PublishEvent {
     /** No producer id is available now. */
     record NotGiven(ErrorCode code, String text) implements PublishEvent {}
 
-    /** The client has received all frames before this probe. */
+    /** The client has confirmed that it received all frames before the ping with this number. */
     record Heard(long probe) implements PublishEvent {}
 
     /**

@@ -66,7 +66,10 @@ public final class PublishSession {
 
     private long probes;
 
-    /** The probe that the client must confirm before the next write; 0 for none. */
+    /**
+     * The number of the ping whose reply must arrive before the next write, to prove that the client has all earlier
+     * frames; 0 for none.
+     */
     private long awaited;
 
     private @Nullable Client client;
@@ -110,7 +113,11 @@ public final class PublishSession {
 
         void tell(ServerFrame frame);
 
-        /** @param number returns in Heard when the client has received all earlier frames */
+        /**
+         * Asks the client to confirm all earlier frames.
+         *
+         * @param number is returned in {@link PublishEvent.Heard} when it has done so
+         */
         void probe(long number);
     }
 
@@ -295,7 +302,10 @@ public final class PublishSession {
         window.leave(entry.record.bytes());
     }
 
-    /** Writes a lane's waiting records, unless something blocks them. */
+    /**
+     * Writes a partition's waiting records, unless a batch is in flight, or the session waits for a producer id or for
+     * the client's confirmation.
+     */
     private void write(Lane lane, State state, List<PublishEffect> effects) {
         if (producerId == NONE || renewing || awaited != 0 || !state.batch.isEmpty() || state.waiting.isEmpty()) {
             return;
@@ -339,7 +349,10 @@ public final class PublishSession {
         settle(lane, state, effects);
     }
 
-    /** Keeps a result for a resend. The window bounds a client's unacknowledged records, on this connection and the previous one. */
+    /**
+     * Keeps a record's result, in case the client resends it. Twice the publish window is enough, which covers this
+     * connection and the previous one.
+     */
     private void remember(long seq, ServerFrame answer) {
         answers.put(seq, answer);
         inOrder.add(seq);
@@ -382,8 +395,8 @@ public final class PublishSession {
     }
 
     /**
-     * Retries the records of a failed batch singly, except those that the client will resend. Returns false for a single record of the current
-     * connection.
+     * Retries the records of a failed batch one at a time, except those from an old connection, which the client will
+     * resend. Returns false if the batch was a single record of the current connection, so that its failure is final.
      */
     private boolean oneByOne(Lane lane, State state, List<PublishEffect> effects) {
         List<Entry> batch = state.batch;
@@ -403,8 +416,9 @@ public final class PublishSession {
     }
 
     /**
-     * Some records of a larger batch may be in the log, so they are retried singly. The outcome of a single record stays unknown, as the log
-     * has lost the producer's state or its records.
+     * Handles a batch with an out-of-order sequence. Some records of a larger batch may already be in the log, so they
+     * are retried one at a time. For a single record the outcome stays unknown, because the log has lost the producer's
+     * state or its records.
      */
     private void outOfOrder(PublishEvent.OutOfOrder it, List<PublishEffect> effects) {
         State state = state(it.lane());

@@ -9,7 +9,7 @@ import java.util.Optional;
 /** The publish sessions of a node. A session without a connection is kept for two minutes. Thread-safe. */
 public final class PublishSessions {
 
-    /** Longer than a client's longest reconnect delay. */
+    /** How long a session without a connection is kept. It is longer than a client's longest reconnect delay. */
     static final long KEPT_MS = 120_000;
 
     private static final long SWEEP_MS = 10_000;
@@ -17,7 +17,10 @@ public final class PublishSessions {
     /** Maximum sessions. With 512 results of about 100 bytes each, the worst case is 1 GB; most sessions hold none. */
     private static final int MOST = 20_000;
 
-    /** Maximum receipts that clients bring from other nodes. They are kept unverified: 100 MB in the worst case. */
+    /**
+     * The maximum number of per-partition receipts that clients have brought from other nodes. They are kept without
+     * verification, and take 100 MB in the worst case.
+     */
     private static final int MOST_BROUGHT_LANES = 500_000;
 
     private final Limits limits;

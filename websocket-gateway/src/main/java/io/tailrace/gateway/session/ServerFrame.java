@@ -44,7 +44,7 @@ public sealed interface ServerFrame {
     }
 
     /**
-     * @param tokens the resume tokens of the partitions with a known start
+     * @param tokens the resume tokens of the partitions whose start is known
      * @param member the subscriber's id in presence lists; empty if it is not listed
      */
     record Subscribed(long id, Map<Integer, Token> tokens, String member, Optional<Older> history)
@@ -61,10 +61,10 @@ public sealed interface ServerFrame {
         }
     }
 
-    /** No record before these positions is left to deliver. */
+    /** The subscription has skipped ahead to these positions, because no record before them matches its filter. */
     record Advanced(long id, Map<Integer, Token> tokens) implements ServerFrame {}
 
-    /** Another partition is read. */
+    /** The subscription now reads this partition too. */
     record Assigned(long id, int partition, Token token) implements ServerFrame {}
 
     /** @param withinMs the time in which to release the partitions; 0 if other members already own them */
@@ -86,7 +86,11 @@ public sealed interface ServerFrame {
 
     record Unsubscribed(long id) implements ServerFrame {}
 
-    /** The subscribers that are present. @param more the number of those that are not listed */
+    /**
+     * The current members of a presence list.
+     *
+     * @param more the number of further members that are not listed
+     */
     record Present(long id, List<Member> members, int more) implements ServerFrame {}
 
     /** A member has joined, or its data has changed. */
@@ -98,7 +102,7 @@ public sealed interface ServerFrame {
     /** Only the number of unlisted members has changed. */
     record More(long id, int more) implements ServerFrame {}
 
-    /** A message that is not stored, for a watch that asked for them. */
+    /** A signal, which is a message that is not stored. Only watches that asked for signals get it. */
     record Signalled(long id, Signals.Signal signal) implements ServerFrame {}
 
     record Unwatched(long id) implements ServerFrame {}
@@ -120,7 +124,8 @@ public sealed interface ServerFrame {
     record Producer(String text) implements ServerFrame {}
 
     /**
-     * @param id the subscription that failed; the error closes it, unless the protocol makes an exception
+     * @param id the subscription that failed. The error ends it, except in the cases that docs/gateway-protocol.md
+     *     lists
      * @param seq the record that was not written
      */
     record Failed(OptionalLong id, OptionalLong seq, ErrorCode code, String text) implements ServerFrame {

@@ -15,7 +15,7 @@ public enum ShareAnswer {
     REJECT,
     RENEW;
 
-    /** By its name in the protocol. */
+    /** Returns the constant with this name in the protocol. */
     public static Optional<ShareAnswer> of(String text) {
         return said().filter(it -> it.text().equals(text)).findFirst();
     }
@@ -33,7 +33,7 @@ public enum ShareAnswer {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Kafka's number. */
+    /** Returns the acknowledgement type's number in Kafka's protocol. */
     public byte code() {
         return (byte) ordinal();
     }

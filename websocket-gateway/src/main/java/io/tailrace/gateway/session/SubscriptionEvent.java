@@ -23,7 +23,10 @@ public sealed interface SubscriptionEvent<B> {
     /** A start was found. */
     record Located<B>(int partition, Position position) implements SubscriptionEvent<B> {}
 
-    /** A start could not be found, yet or ever: {@link ReadOutcome.Unavailable} or {@link ReadOutcome.Gone}. */
+    /**
+     * The start position could not be found: {@link ReadOutcome.Unavailable} for now, or {@link ReadOutcome.Gone} for
+     * good.
+     */
     record NotLocated<B>(int partition, ReadOutcome<B> why) implements SubscriptionEvent<B> {}
 
     /** A read came back. */

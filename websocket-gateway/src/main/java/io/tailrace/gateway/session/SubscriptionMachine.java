@@ -162,8 +162,8 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
     }
 
     /**
-     * Accepts records that were found before the subscription began, while it has no read of its own. If it returns true, the caller delivers
-     * them. It returns false without credit; the subscription then reads them and all later ones itself.
+     * Accepts records that the search for {@code last} has already found. If it returns true, the caller delivers them.
+     * It returns false if there is no credit; the subscription then reads these and all later records itself.
      */
     public boolean takesPast(int partition, Chunk<B> chunk) {
         Place place = places.get(partition);
@@ -355,7 +355,7 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
             place.moveTo(Position.at(range.endOffset()));
             gap(place, position.offset(), range.endOffset(), GapReason.TRUNCATION);
         } else {
-            retry(place); // the log has changed since
+            retry(place); // the offset is within the log again, so read once more
         }
     }
 
@@ -364,7 +364,7 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
             return;
         }
         if (!place.isKnown() || chunk.next().offset() <= place.offset()) {
-            return; // it was read before joining
+            return; // the subscription has already read these records on its own
         }
         boolean continues = moveOn(place, chunk.from());
         if (everyMs > 0 && !chunk.isEmpty()) {

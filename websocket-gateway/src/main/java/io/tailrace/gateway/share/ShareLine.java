@@ -47,7 +47,7 @@ final class ShareLine {
     private final ShareSubscription member;
     private final int node;
 
-    /** Partitions of which the client may have records. */
+    /** The partitions from which the client may hold records. */
     private final Set<Integer> seen = new HashSet<>();
 
     private Set<Integer> partitions = Set.of();
@@ -83,7 +83,7 @@ final class ShareLine {
         if (!said.isEmpty() && epoch > 0) {
             acknowledge(epoch);
         } else if (!isFetching && !said.isEmpty()) {
-            fetch(NOTHING); // opens the session that acknowledgements need
+            fetch(NOTHING); // An empty fetch opens the share session that acknowledgements need
         } else if (!isFetching && !partitions.isEmpty() && member.isHungry()) {
             fetch(member.credit().reserve(MOST_RECORDS, MOST_BYTES, 1));
         }

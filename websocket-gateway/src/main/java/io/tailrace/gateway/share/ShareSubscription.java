@@ -125,7 +125,9 @@ public final class ShareSubscription {
         findCoordinator();
     }
 
-    /** The first FindCoordinator request of a cluster also causes the coordinator to be created. */
+    /**
+     * Looks up the group's coordinator. In a new cluster, this request also makes the broker create the offsets topic.
+     */
     private void findCoordinator() {
         FindCoordinatorRequestData request = new FindCoordinatorRequestData().setCoordinatorKeys(List.of(wish.group()));
         apis.ask(wish.visitor(), FIND_VERSION, request).onComplete(found -> {
@@ -236,7 +238,10 @@ public final class ShareSubscription {
         }
     }
 
-    /** Assigns each partition to its leader's line. It runs after each heartbeat, and when a node reports that it no longer leads. */
+    /**
+     * Assigns each partition to the {@link ShareLine} of its leader. It runs after each heartbeat, and when a node
+     * reports that it no longer leads.
+     */
     void spread() {
         Optional<TopicImage> topic = wish.topic().get();
         if (topic.isEmpty()) {

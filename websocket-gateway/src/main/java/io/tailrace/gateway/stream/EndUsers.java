@@ -6,5 +6,5 @@ import io.tailrace.gateway.log.Revocations;
 import io.tailrace.gateway.presence.Audience;
 import io.tailrace.gateway.presence.Signals;
 
-/** What all event loops of a node share about the pages of end users. */
+/** The node-wide services for end users in browsers, which all event loops share. */
 public record EndUsers(Revocations revocations, UserRates rates, Signals signals, Audience audience) {}

@@ -61,7 +61,7 @@ public final class GroupSubscription implements GatewayMember.Listener {
         member.start();
     }
 
-    /** Leaves the group. The creator of the host closes the host. */
+    /** Leaves the group. It does not close the {@link SubscriptionHost}, which belongs to the caller. */
     public void close() {
         member.close();
     }

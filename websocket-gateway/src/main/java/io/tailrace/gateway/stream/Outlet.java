@@ -12,10 +12,10 @@ import java.util.Map;
 /** Writes a subscription's output to a socket, in that socket's protocol. Implementations must not call back into the subscription. */
 public interface Outlet {
 
-    /** The starts are known. */
+    /** Called once the start position of each partition is known. */
     void opened(Map<Integer, Position> positions);
 
-    /** Another partition is read as well, from here on. */
+    /** Called when a partition is added to the subscription, with its start position. */
     void added(int partition, Position position);
 
     /** Delivers records. The chunk's body is shared, and must not be changed. */
@@ -31,7 +31,9 @@ public interface Outlet {
     /** Whether the socket is full. After returning true, the outlet must call {@link SubscriptionHost#socketDrained} when it has room. */
     boolean isFull();
 
-    /** Reports what precedes the history of {@code last}. It is called before {@link #opened}. */
+    /**
+     * Reports the older records before the start of a {@code last} subscription. It is called before {@link #opened}.
+     */
     void history(Older older);
 
     /** Reports that no record before these positions is left to deliver. */

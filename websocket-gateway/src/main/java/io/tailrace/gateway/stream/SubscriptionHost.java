@@ -120,7 +120,7 @@ public final class SubscriptionHost implements TailMember {
      * @param past in delivery order; each chunk continues the previous one of its partition, and the first begins at the start
      */
     public void open(Map<Integer, StartPoint> starts, List<Past> past) {
-        on(new SubscriptionEvent.SocketFilled<>()); // nothing is read before these
+        on(new SubscriptionEvent.SocketFilled<>()); // Block reads until the records in `past` are delivered
         open(starts);
         for (Past next : past) {
             if (isFull() || !machine.takesPast(next.partition(), next.chunk())) {
@@ -133,14 +133,14 @@ public final class SubscriptionHost implements TailMember {
         }
     }
 
-    /** See {@link Outlet#history}. */
+    /** Tells the client about the older records before the start of a {@code last} subscription. */
     public void history(Older older) {
         outlet.history(older);
     }
 
     /**
-     * Tells a subscriber with a filter how far the log was read for it, if that has changed. Otherwise it would resume at its last match,
-     * which retention may have deleted.
+     * Tells a subscriber with a filter how far the log has been scanned for it, if that has changed. Otherwise it would
+     * resume at its last matching record, which retention may have deleted.
      */
     public void reportPositions() {
         if (left || !opened || view.filter().isAll() || outlet.isFull()) {

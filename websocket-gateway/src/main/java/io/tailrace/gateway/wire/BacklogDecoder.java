@@ -19,21 +19,24 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns stored batches into one chunk for each of many lagging readers, at any position in the batches. It decompresses each
- * record once, looks up its readers by key, and encodes it once for each encoding. It is used once, on a worker.
+ * Turns stored batches into one chunk for each of many lagging readers, at any position in the batches. It decompresses
+ * each record once, looks up its readers by key, and encodes it once for each encoding. It is used once, on a worker.
  *
- * <p>The output of one pass is limited, as in {@link SharedDecoder}.
+ * <p>The output of one call is limited, as in {@link SharedDecoder}.
  *
- * <p>Only the first reader's position was checked against the log. Another position is accepted if the log has the reader's
- * leader epoch at that offset, since an epoch has only one history. A reader that fails this check gets nothing here and needs a
- * read of its own.
+ * <p>Only the first reader's position was checked against the log. Another position is accepted if the log has the
+ * reader's leader epoch at that offset, since an epoch has only one history. A reader that fails this check gets
+ * nothing here and needs a read of its own.
  */
 public final class BacklogDecoder {
 
-    /** Encoded bytes after which a pass takes no further record. */
+    /** Decoding stops before the next record once the output has this many bytes. */
     static final int PASS_BYTES = 1 << 20;
 
-    /** Encoded bytes that a pass never exceeds by more than one record. */
+    /**
+     * The hard limit of the encoded output, even in the middle of a record's readers. It is exceeded by at most one
+     * record.
+     */
     static final int MOST_BYTES = 8 << 20;
 
     private static final Buffer NOTHING = Buffer.buffer(0);
@@ -45,10 +48,10 @@ public final class BacklogDecoder {
     private final List<Sink> others = new ArrayList<>();
     private final Map<Encoding, ChunkWriter> encoded = new EnumMap<>(Encoding.class);
 
-    /** The number of sinks that the scan has reached. */
+    /** The number of readers whose start offset the scan has reached. */
     private int reached;
 
-    /** The number of reached sinks that still have room. */
+    /** The number of those readers whose chunk still has room. */
     private int open;
 
     private long bytes;
@@ -65,7 +68,7 @@ public final class BacklogDecoder {
         private @Nullable ChunkWriter writer;
         private boolean trusted;
 
-        /** The position at which the sink stopped, if that was before the end. */
+        /** The position at which this reader's chunk became full, if that was before the end of the scan. */
         private @Nullable Position stop;
 
         Sink(Reader reader) {
@@ -78,7 +81,8 @@ public final class BacklogDecoder {
     }
 
     /**
-     * @param readers none is before {@code from}, and those at {@code from} have its epoch or none
+     * @param readers the readers; none is at an offset before {@code from}, and those at that offset have its leader
+     *     epoch or none
      * @param from where the log was read: the first reader's position
      */
     BacklogDecoder(
@@ -90,9 +94,10 @@ public final class BacklogDecoder {
     }
 
     /**
-     * The result of one pass.
+     * The result of decoding one read.
      *
-     * @param next the position after the pass; the start if the batches contain none of the requested offsets
+     * @param next the position after the decoded records; the start if the batches contain none of the requested
+     *     offsets
      * @param chunks a chunk from each reader's position, possibly without records; readers without progress are absent
      */
     public record Pass(Position next, Map<Reader, Chunk<Buffer>> chunks) {}

@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The binary messages of {@code tailrace.v1.bin}: the frames that carry records, and those that come as often. All others are text, as in {@code
- * tailrace.v1.json}. The form is in docs/gateway-protocol.md.
+ * The binary messages of {@code tailrace.v1.bin}: the frames that carry records, and the equally frequent credits and
+ * acknowledgements. All other frames are text, as in {@code tailrace.v1.json}. See docs/gateway-protocol.md.
  *
  * <pre>
  * 1 data    (server)  id, partition, (length, record)*, 0, next, bytes, token
@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * record    offset, timestamp (zigzag), key, value, header count, (name, value)*
  * </pre>
  *
- * Numbers are varints, seven bits at a time, lowest first. Text is its length and its UTF-8. Bytes are their length and one more, then they
- * themselves; 0 for none.
+ * Numbers are varints, seven bits at a time, lowest first. A string is its length followed by its UTF-8 bytes. A byte
+ * array is its length plus one followed by the bytes; a length field of 0 means null.
  */
 public final class BinaryFrames {
 
@@ -41,12 +41,12 @@ public final class BinaryFrames {
 
     private BinaryFrames() {}
 
-    /** What comes before the part of a data frame that all its receivers share. */
+    /** Returns the start of a data frame, which is specific to a subscription. The rest is shared by all receivers. */
     public static byte[] dataHead(long id) {
         return new FrameBytes(12).octet(DATA).varint(id).take().getBytes();
     }
 
-    /** As {@link #dataHead}, before batches that are sent as they are stored. */
+    /** Like {@link #dataHead}, for a frame of whole batches as they are stored. */
     public static byte[] batchesHead(long id) {
         return new FrameBytes(12).octet(BATCHES).varint(id).take().getBytes();
     }

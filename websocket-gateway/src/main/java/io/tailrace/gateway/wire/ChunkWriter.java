@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** Writes consecutive chunks of one partition in one encoding. Not thread-safe. */
 final class ChunkWriter {
 
-    /** An upper estimate of the bytes around a single record in a chunk. */
+    /** An upper estimate of the framing bytes that a chunk with a single record needs. */
     private static final int AROUND_BYTES = 256;
 
     private static final int MOST_AT_FIRST = 1 << 20;
@@ -26,7 +26,9 @@ final class ChunkWriter {
     private final @Nullable TopicSchemas schemas;
     private final boolean packed;
 
-    /** Allocated for the first record of a chunk. Most chunks have one record, so the size then fits. */
+    /**
+     * The output buffer. It is allocated with the size of a chunk's first record, because most chunks have only one.
+     */
     private FrameBytes out = NOTHING;
 
     private Position from;
@@ -48,7 +50,11 @@ final class ChunkWriter {
         return count > 0 && (count >= grant.records() || bytes + size > grant.bytes());
     }
 
-    /** @param size of its {@link #payload} */
+    /**
+     * Adds a record to the chunk.
+     *
+     * @param size the result of {@link #payload} for the record
+     */
     void add(Record record, long size) {
         begin(size);
         encoding.record(out, partition.partition(), record, FramedRecord.decoded(record, schemas));

@@ -329,7 +329,7 @@ public final class ClientFrames {
         return text.startsWith("{") ? from(JsonFields.parse(text).object()) : from(text);
     }
 
-    /** The two starts that have a name. */
+    /** Parses the start {@code earliest} or {@code latest}. */
     public static From from(String word) {
         return switch (word) {
             case "earliest" -> new From.Everywhere(new StartPoint.Earliest());

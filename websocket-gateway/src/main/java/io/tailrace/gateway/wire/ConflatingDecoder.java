@@ -15,8 +15,9 @@ import java.util.Map;
 import org.apache.kafka.common.record.internal.Record;
 
 /**
- * Turns stored batches into one chunk with the last record of each key, in the order of their offsets. Stops where another key would be more than
- * the grant, so it keeps no more than that. Records without a key count as records of one. For one use, on a worker.
+ * Turns stored batches into one chunk with the last record of each key, in offset order. It stops when a further key
+ * would exceed the subscriber's credit, which bounds its memory. Records without a key are treated as having the same
+ * key. It is used once, on a worker.
  */
 public final class ConflatingDecoder {
 

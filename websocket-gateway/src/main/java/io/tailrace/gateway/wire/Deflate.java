@@ -10,18 +10,21 @@ import java.util.concurrent.BlockingQueue;
 import java.util.zip.Deflater;
 
 /**
- * Compresses messages for WebSockets that agreed on {@link DeflateOffer}. A DEFLATE stream (RFC 1951) may consist of byte-aligned
- * pieces. So a message starts with a <em>stored</em> block for one subscription, followed by a piece that is compressed once for
- * all receivers.
+ * Compresses messages for WebSockets that agreed on {@link DeflateOffer}. A DEFLATE stream (RFC 1951) may be put
+ * together from byte-aligned pieces. So a message starts with an uncompressed block that names the subscription,
+ * followed by a piece that is compressed once for all receivers.
  *
- * <p>For any thread. A piece of 64 KiB takes about a millisecond, and there are larger ones: work for a worker.
+ * <p>Thread-safe. Call it on a worker, because 64 KiB take about a millisecond.
  */
 public final class Deflate {
 
-    /** Smaller bodies hardly shrink, and go in a stored block. */
+    /** Smaller bodies are sent in an uncompressed block, because they would hardly shrink. */
     static final int LEAST_BYTES = 128;
 
-    /** The end of a flushed piece that is omitted on the wire (RFC 7692, section 7.2.1): an empty stored block, except its first byte. */
+    /**
+     * The number of bytes at the end of a compressed message that are omitted on the wire (RFC 7692, section 7.2.1).
+     * They are an empty stored block without its first byte.
+     */
     private static final int FLUSH_BYTES = 4;
 
     private static final int STORED_HEAD_BYTES = 5;
@@ -30,7 +33,10 @@ public final class Deflate {
     /** The bytes per call of the deflater, as some garbage collectors cannot run during a call. */
     private static final int SLICE_BYTES = 256 * 1024;
 
-    /** Room for the end of a flush, so that the deflater does not start the flush twice. */
+    /**
+     * The minimum free space in the output buffer for each call. With less, the deflater might write its flush marker
+     * twice.
+     */
     private static final int LEAST_ROOM = 16;
 
     /** Idle deflaters. Each holds a quarter of a megabyte off the heap, so the pool has only as many as workers are likely to use at once. */
@@ -38,14 +44,14 @@ public final class Deflate {
 
     private Deflate() {}
 
-    /** Compresses bytes to a piece that ends a message or is a whole one. */
+    /** Compresses bytes to a DEFLATE piece that can end a message, or be a whole one. */
     static Buffer packed(Buffer body) {
         byte[] bytes = body.getBytes();
         if (bytes.length >= LEAST_BYTES) {
             return deflated(bytes);
         }
         byte[] block = stored(bytes);
-        return wrapped(block, block.length + 1); // and the first byte of an empty one, which is 0
+        return wrapped(block, block.length + 1); // The extra zero byte begins the empty block that ends a message
     }
 
     private static Buffer deflated(byte[] in) {
@@ -84,7 +90,10 @@ public final class Deflate {
         return wrapped(out, size - FLUSH_BYTES);
     }
 
-    /** Wraps bytes, or copies them if the array is much too long, as slow sockets keep the buffer. */
+    /**
+     * Wraps the first {@code length} bytes in a buffer. It copies them if the array is much longer, because slow
+     * sockets retain the buffer.
+     */
     private static Buffer wrapped(byte[] bytes, int length) {
         boolean fits = length <= bytes.length && length > bytes.length / 2;
         return BufferInternal.buffer(Unpooled.wrappedBuffer(fits ? bytes : Arrays.copyOf(bytes, length), 0, length));

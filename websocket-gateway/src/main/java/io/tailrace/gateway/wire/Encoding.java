@@ -108,7 +108,9 @@ public enum Encoding {
     /** Between records. */
     void separate(FrameBytes out) {}
 
-    /** One record; the same bytes wherever in a chunk it stands. */
+    /**
+     * Writes one record. Its bytes do not depend on its position in the chunk, so they can be copied to other chunks.
+     */
     abstract void record(FrameBytes out, int partition, Record record, @Nullable Decoded decoded);
 
     abstract Buffer end(FrameBytes out, Uuid topicId, int partition, Position next, long timestampMs, long bytes);

@@ -151,7 +151,7 @@ final class ExactJson {
     private Document document() throws IOException {
         int start = start();
         if (parser.currentToken() == JsonToken.VALUE_STRING) {
-            parser.getTextLength(); // reads on to its end
+            parser.getTextLength(); // makes the parser read the string to its end
         } else {
             parser.skipChildren();
         }

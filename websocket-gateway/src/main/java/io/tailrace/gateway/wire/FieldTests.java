@@ -22,7 +22,7 @@ final class FieldTests {
     /** Stands for an object or array at the end of a path. */
     private static final Object STRUCTURE = new Object();
 
-    /** Decoders write a number as text if JavaScript would round it. */
+    /** Matches long numbers in text form. Schema decoders write a number as a string if JavaScript would round it. */
     private static final Pattern LONG_NUMBER = Pattern.compile("-?(?=[\\d.]{16,100}$)\\d+(\\.\\d+)?");
 
     private final List<FieldTest> tests;
@@ -47,7 +47,7 @@ final class FieldTests {
         return fit(tests, value, false);
     }
 
-    /** The same for a decoded value, in which long numbers are texts. */
+    /** Like {@link #fit(List, ByteBuffer)}, for JSON from a schema decoder, in which long numbers are strings. */
     static boolean fitDecoded(List<FieldTest> tests, ByteBuffer json) {
         return fit(tests, json, true);
     }
@@ -103,7 +103,7 @@ final class FieldTests {
                     && (path.get(depth).equals(step) || path.get(depth).equals(ANY))) {
                 further = further == null ? new boolean[asked.length] : further;
                 further[i] = true;
-                hold[i] &= path.contains(ANY); // of two fields with one name the last counts
+                hold[i] &= path.contains(ANY); // if a field name repeats, its last value counts
             }
         }
         if (further == null) {

@@ -24,7 +24,7 @@ final class FrameBytes {
     }
 
     /** Writes ASCII as it is. */
-    @SuppressWarnings("deprecation") // takes the lower byte of each character, which is what ASCII is
+    @SuppressWarnings("deprecation") // this getBytes takes the low byte of each character, which is correct for ASCII
     FrameBytes raw(String ascii) {
         int length = ascii.length();
         room(length);

@@ -12,7 +12,10 @@ import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
-/** A stored record that may name a schema. It is decoded when a view first needs that, and once for all views with the same schemas. */
+/**
+ * A stored record that may have a schema id. It is decoded on first need, and only once for all subscribers that may
+ * use the same schemas.
+ */
 final class FramedRecord implements Record {
 
     private final Record stored;
@@ -25,11 +28,11 @@ final class FramedRecord implements Record {
         this.decoders = decoders;
     }
 
-    /** Wraps the records of one pass. */
+    /** Wraps the records of one read, which share their decoders. */
     static final class Wrapper {
         private final Map<TopicSchemas, RecordDecoder> decoders = new HashMap<>(0);
 
-        /** Returns a plain record as it is. */
+        /** Wraps a record that may have a schema id, and returns any other unchanged. */
         Record wrap(Record record) {
             return RecordDecoder.mayNameSchema(record) ? new FramedRecord(record, decoders) : record;
         }

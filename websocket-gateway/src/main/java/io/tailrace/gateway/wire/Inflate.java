@@ -14,15 +14,21 @@ import java.util.zip.Inflater;
  */
 public final class Inflate {
 
-    /** What is left out on the wire, and ends a message (RFC 7692, section 7.2.2). */
+    /**
+     * The four bytes that senders omit at the end of a compressed message, and that the receiver appends (RFC 7692,
+     * section 7.2.2).
+     */
     private static final byte[] END = {0, 0, -1, -1};
 
     private static final int SLICE_BYTES = 8 * 1024;
 
-    /** A client may start a new DEFLATE stream within a message (section 7.2.3.4), but has no reason to do so often. */
+    /**
+     * The maximum number of DEFLATE streams in one message. A client may start a new one (RFC 7692, section 7.2.3.4),
+     * but has no reason to do so often.
+     */
     private static final int MOST_STREAMS = 16;
 
-    // Its off-heap memory is freed when it is garbage collected, after the event loop has ended.
+    // The inflater is never closed. The garbage collector frees its off-heap memory after the event loop has ended.
     private final Inflater inflater = new Inflater(true);
     private final byte[] slice = new byte[SLICE_BYTES];
 

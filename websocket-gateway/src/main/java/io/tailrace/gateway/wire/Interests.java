@@ -10,17 +10,22 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The index of a partition's views: it finds those that match a record. Views with a key filter are found by key, so ten thousand of them cost
- * one look-up. The others are tested one by one.
+ * An index of the filters and encodings ({@link View}s) of a partition's subscribers, which finds those that match a
+ * record. Views with a key filter are found by key, so ten thousand of them cost one lookup. The others are tested one
+ * by one.
  *
- * <p>The common case is one view per key and no other test. It takes few memory accesses, as most of ten thousand views are not in the CPU
- * cache.
+ * <p>The common case is one view per key and no other test. It takes few memory accesses, as most of ten thousand views
+ * are not in the CPU cache.
  *
- * <p>One thread at a time may change the index while a worker reads it. The worker may miss the change, but sees all unchanged entries.
+ * <p>One thread at a time may change the index while a worker reads it. The worker may miss the change, but sees all
+ * unchanged entries.
  */
 public final class Interests {
 
-    /** The first interest in each key or prefix. It stays until all later interests in that entry are removed. */
+    /**
+     * For each key or prefix, the first view that filters by it. That entry also holds the further views, so it stays
+     * until all of them are removed.
+     */
     private final KeyIndex<Interest> byKey = new KeyIndex<>();
 
     private final Map<View, Interest> others = new ConcurrentHashMap<>();
@@ -32,10 +37,10 @@ public final class Interests {
         private final View view;
         private final boolean asksForKeyOnly;
 
-        /** How often the view was added; 0 if this entry only links to others. */
+        /** How often this view was added; 0 if it was removed, and this entry only holds other views. */
         private int times;
 
-        /** Others that ask for the same key. */
+        /** The other views that filter by the same key. */
         private volatile @Nullable Map<View, Interest> more;
 
         Interest(View view) {

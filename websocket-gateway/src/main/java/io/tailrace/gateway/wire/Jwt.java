@@ -27,21 +27,31 @@ public final class Jwt {
     private static final String MAC = "HmacSHA256";
     private static final String HEADER = encode(JsonObject.of("alg", ALGORITHM, "typ", "JWT"));
 
-    /** Not valid Base64, so no token of the first format has the key as its signature. */
+    /**
+     * The text that is signed with a user's credential to derive the user's JWT key. It is not valid Base64, so it can
+     * never be the payload of a token in the original format, whose signature would then reveal the key.
+     */
     private static final byte[] KEY_LABEL = "key for JSON Web Tokens".getBytes(US_ASCII);
 
-    /** How far a backend's clock may be ahead. It is short, as a token from the future would outlive a revocation. */
+    /**
+     * How far a token's issue time may lie in the future, to allow for clock skew. It is short, because such a token
+     * would survive a revocation.
+     */
     private static final long MAX_SKEW_MS = 5_000;
 
     private Jwt() {}
 
     /** Returns a user's signing key, whose UTF-8 bytes key the HMAC; empty unless all nodes know the user's password. */
     public static Optional<String> key(String user, Access access) {
-        // The seal is empty on a node without authentication, and an HMAC key must not be.
+        // Derive the key with another HMAC, because the signature is empty on a node without authentication, and an
+        // HMAC key must not be empty.
         return access.seal(user, KEY_LABEL).map(seal -> encode(mac(KEY_LABEL, seal)));
     }
 
-    /** Returns true if the text has this form and algorithm. Login services sign with public keys instead. */
+    /**
+     * Returns true if the text is a JWT with HS256. Tokens of identity providers are not, because these sign with
+     * asymmetric keys.
+     */
     public static boolean isOne(String text) {
         String[] parts = text.split("\\.", -1);
         try {

@@ -28,7 +28,7 @@ final class KeyIndex<T> {
     /** The number of prefixes of each length. */
     private final Map<Integer, Integer> counts = new TreeMap<>();
 
-    /** In ascending order. */
+    /** The distinct lengths of the prefixes, in ascending order. */
     private volatile int[] lengths = NONE;
 
     /** An exact key or a prefix. */

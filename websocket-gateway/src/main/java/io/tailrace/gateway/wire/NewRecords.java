@@ -12,15 +12,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records that clients hand in. Bytes are a string (its UTF-8), {@code {"base64": "…"}}, null, or any other JSON value (its text, as it was sent); {@code {"json": …}} stands for
- * the text of what is in it, where that could be taken for one of these. Headers are pairs of name and value, or an object.
+ * Parses the records that clients publish. A key, value or header is a string (its UTF-8), {@code {"base64": "…"}},
+ * null, or any other JSON value (its text as sent). {@code {"json": …}} stands for the JSON text inside it, for values
+ * that would be mistaken for one of the other forms. Headers are pairs of name and value, or an object.
  */
 final class NewRecords {
 
     private NewRecords() {}
 
     static NewRecord of(JsonFields fields) {
-        // JSON.stringify omits an undefined value, which must not become a tombstone.
+        // Reject a missing value. JSON.stringify omits undefined fields, and that mistake must not become a tombstone.
         if (!fields.object().containsKey("value")) {
             throw new BadFrameException("\"value\" is missing; send null to delete the key on a compacted topic");
         }

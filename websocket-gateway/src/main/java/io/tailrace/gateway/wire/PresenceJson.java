@@ -4,7 +4,10 @@ package io.tailrace.gateway.wire;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 
-/** The JSON object of a page, or of its token, that others see. It is short, as each node keeps those of all subscribers. */
+/**
+ * Validates the JSON object that a client or its token shows to others in presence lists. Its size is limited, because
+ * each node keeps the objects of all subscribers.
+ */
 final class PresenceJson {
 
     static final String NONE = "{}";
@@ -13,7 +16,7 @@ final class PresenceJson {
 
     private PresenceJson() {}
 
-    /** From the field {@code data}. */
+    /** Returns the field {@code data} as JSON text, or throws if it is too large. */
     static String of(JsonFields fields) {
         JsonObject data = fields.object("data").object();
         String text = data.encode();

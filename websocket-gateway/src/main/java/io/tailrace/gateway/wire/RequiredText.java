@@ -64,7 +64,7 @@ final class RequiredText {
         return inside.indexOf('[') >= 0 || inside.indexOf('\\') >= 0 ? -1 : end;
     }
 
-    /** Ends the run. */
+    /** Returns the longer of {@code longest} and the current run of literal characters, and clears that run. */
     private static String longer(String longest, StringBuilder run) {
         String found = run.toString();
         run.setLength(0);

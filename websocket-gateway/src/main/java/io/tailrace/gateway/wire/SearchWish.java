@@ -42,7 +42,7 @@ public record SearchWish(
     private static final Set<String> FIELDS =
             Set.of("filter", "text", "order", "limit", "partitions", "rest", "preview", "binary", "decode");
 
-    /** A search that decodes records unless the client does. */
+    /** Creates a search in which the server decodes records, unless the client does. */
     public SearchWish(
             Filter filter,
             @Nullable String text,
@@ -55,7 +55,7 @@ public record SearchWish(
         this(filter, text, newestFirst, limit, partitions, rest, preview, binary, !binary);
     }
 
-    /** The same for another filter. */
+    /** Returns a copy with another filter. */
     public SearchWish with(Filter other) {
         return new SearchWish(other, text, newestFirst, limit, partitions, rest, preview, binary, decode);
     }

@@ -10,7 +10,7 @@ import java.util.Set;
 /** Parses the frames that members of share groups send. */
 final class ShareFrames {
 
-    /** More than a client can hold unacknowledged. */
+    /** The maximum number of offsets in one acknowledgement, which is more than a client can hold. */
     private static final int MOST_OFFSETS = 10_000;
 
     private ShareFrames() {}

@@ -18,18 +18,21 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns stored batches into chunks for all views at once. It decompresses each record once and encodes it once for each encoding.
- * It does neither if all views want the batches as they are stored.
+ * Turns stored batches into chunks for all filters and encodings ({@link View}s) at once. It decompresses each record
+ * once and encodes it once for each encoding. It does neither if all views want the batches as they are stored.
  *
- * <p>The output of one pass is limited, so a pass may end early. If too many views need different forms of one record, the last
- * ones get their position instead of the record. It is used once, on a worker.
+ * <p>The output of one call is limited, so it may stop before the end of the batches. If one record would need too many
+ * encodings, the last views are dropped, and their subscribers read it on their own. It is used once, on a worker.
  */
 public final class SharedDecoder {
 
-    /** Encoded bytes after which a pass takes no further record. */
+    /** Decoding stops before the next record once the output has this many bytes. */
     static final int PASS_BYTES = 1 << 20;
 
-    /** Encoded bytes that a pass never exceeds by more than one record. */
+    /**
+     * The hard limit of the encoded output, even in the middle of a record's encodings. It is exceeded by at most one
+     * record.
+     */
     static final int MOST_BYTES = 16 << 20;
 
     private final PartitionKey partition;
@@ -59,11 +62,12 @@ public final class SharedDecoder {
     }
 
     /**
-     * The result of one pass.
+     * The result of decoding one read.
      *
-     * @param next the position after the pass, for all views except those in {@code left}; the start if the pass made no progress
+     * @param next the position after the decoded records, for all views except those in {@code left}; the start if
+     *     there was no progress
      * @param chunks the chunks of each view, in offset order; views without matching records are absent
-     * @param left the views that were dropped from the pass, with their positions
+     * @param left the views that were dropped because the output was too large, with their positions
      */
     public record Pass(Position next, Map<View, List<Chunk<Buffer>>> chunks, Map<View, Position> left) {}
 
@@ -111,7 +115,8 @@ public final class SharedDecoder {
             StoredBatches stored = new StoredBatches(partition, batches, from, aborted, next.offset());
             chunks.putAll(forward(stored));
             if (stored.end().offset() < next.offset()) {
-                left.put(View.STORED, stored.end()); // the pass ends within a batch, which can only be sent whole
+                // Decoding stopped inside a batch, which subscribers of stored batches can only get whole.
+                left.put(View.STORED, stored.end());
             }
         }
         return new Pass(next, chunks, left);

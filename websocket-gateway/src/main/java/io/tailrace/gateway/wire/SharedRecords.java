@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record SharedRecords(int partition, String json, int count, long bytes, List<Long> gaps) {
 
-    /** A response of this size gets no further JSON of decoded records. */
+    /** Once a response has this size, further records are sent without their decoded JSON. */
     private static final int MOST_DECODED_BYTES = 16 << 20;
 
     /** Extracts the member's acquired records from whole batches. It decompresses them, so it must run on a worker. */

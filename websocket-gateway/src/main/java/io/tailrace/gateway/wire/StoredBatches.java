@@ -81,10 +81,12 @@ final class StoredBatches {
     }
 
     /**
-     * Returns a slice for each lagging reader, at any position in the batches. As in {@link BacklogDecoder}, only the first reader's position
-     * was checked against the log. A reader with another epoch than the log has at its offset gets nothing.
+     * Returns a slice for each lagging reader, at any position in the batches. As in {@link BacklogDecoder}, only the
+     * first reader's position was checked against the log. A reader with another epoch than the log has at its offset
+     * gets nothing.
      *
-     * @param readers none is before {@code from}, and those at {@code from} have its epoch or none
+     * @param readers the readers; none is at an offset before {@code from}, and those at that offset have its leader
+     *     epoch or none
      */
     static BacklogDecoder.Pass forAll(
             PartitionKey partition,

@@ -24,7 +24,7 @@ final class TimeOrder {
             Matcher b = TIME.matcher(right);
             if (b.matches() && a.matches() && (a.group(1) == null) == (b.group(1) == null)) {
                 try {
-                    // A time without an offset is in the zone of the other one.
+                    // If only one of the two has a zone offset, compare both as local times.
                     boolean hasOffsets = a.group(3) != null && b.group(3) != null;
                     return Integer.signum(instant(a, hasOffsets).compareTo(instant(b, hasOffsets)));
                 } catch (DateTimeException notATime) {

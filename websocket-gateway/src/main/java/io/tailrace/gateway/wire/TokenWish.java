@@ -27,7 +27,7 @@ public record TokenWish(Optional<String> user, String name, List<Grant> grants, 
     private static final int USUAL_RATE = 100;
     private static final int MAX_RATE = 1_000_000;
 
-    /** The token has to fit into a header. */
+    /** The maximum total length of a token's topic names, because the token must fit into a header. */
     private static final int MOST_TOPIC_CHARACTERS = 2_000;
 
     private static final int MOST_KEY_BYTES = 8_000;

@@ -21,7 +21,7 @@ public final class Utf8 {
 
     private Utf8() {}
 
-    /** Whether all of it is ASCII that stands in a JSON string as it is. */
+    /** Returns true if all bytes are ASCII characters that need no escaping in a JSON string. */
     static boolean isPlain(byte[] bytes, int start, int end) {
         int i = start;
         for (; i <= end - Long.BYTES; i += Long.BYTES) {
@@ -39,8 +39,8 @@ public final class Utf8 {
     }
 
     /**
-     * Tests eight bytes at once. Subtracting from each byte borrows from the next only if the byte is too small. So the lowest hit is always
-     * correct, and there is no hit without a match.
+     * Returns true if no JSON escaping is needed for eight ASCII bytes packed into a long. A subtraction borrows from
+     * the next byte only if a byte is itself a match, so borrows cause no false result.
      */
     private static boolean isPlain(long eight) {
         long control = eight - ONES * 0x20;

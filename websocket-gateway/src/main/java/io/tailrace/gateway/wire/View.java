@@ -103,7 +103,9 @@ public final class View {
         return encoding == Encoding.STORED;
     }
 
-    /** Whether every record is shown that {@link KeyIndex} finds for this view. */
+    /**
+     * Returns true if the filter tests only the key, so that every record that {@link KeyIndex} finds for it matches.
+     */
     boolean asksForKeyOnly() {
         return filter.headers().isEmpty()
                 && filter.fields().isEmpty()
@@ -126,7 +128,10 @@ public final class View {
                 : FieldTests.fitDecoded(filter.fields(), json);
     }
 
-    /** The decoded value, if there is one. Fails the read while the registry is unavailable, as a filter would skip records that match. */
+    /**
+     * Returns the value on which field tests run: the decoded one, if there is one. Fails the read while the registry
+     * is unavailable, because the filter would otherwise skip matching records.
+     */
     @Nullable
     ByteBuffer valueToTest(Record record) {
         Decoded decoded = decoded(record);
