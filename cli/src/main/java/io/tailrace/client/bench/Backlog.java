@@ -45,7 +45,10 @@ final class Backlog {
         return new Backlog(target, topic, count);
     }
 
-    /** Drops the topic's files from the page cache. Both brokers name a partition's directory after its topic. */
+    /**
+     * Drops the topic's files from the page cache. It finds them by name, because Tailrace and Kafka both name a
+     * partition's directory after its topic.
+     */
     void evict() throws IOException, InterruptedException {
         for (Path folder : target.folders()) {
             String script = "find \"$0\" -ignore_readdir_race -path \"*/$1-*\" -type f"
@@ -54,7 +57,7 @@ final class Backlog {
         }
     }
 
-    /** Reads the topic from its beginning, until the turn or the topic ends. */
+    /** Reads the topic from its beginning while the given load runs, or until the topic ends. */
     void replayDuring(UsageMeter.Turn turn) throws Exception {
         try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
             replaying = true;

@@ -17,7 +17,8 @@ public final class Bench {
      *
      * @param workloads names from {@link Suite#names}
      * @param rounds the number of measured rounds of each workload
-     * @param warmUps the number of warm-up rounds of each paired workload, and the maximum before the others
+     * @param warmUps the number of warm-up rounds of each {@linkplain Workload#isPaired paired} workload, and the
+     *     maximum number before the other workloads
      * @param othersShare a round is discarded if other processes use more than this fraction of the machine's CPU
      * @param scale multiplies record counts and durations
      * @param ownBrokers true if the bench starts the brokers, so they are cold and nothing else should run
@@ -125,12 +126,18 @@ public final class Bench {
         return new Result(comparison, rounds.summary());
     }
 
-    /** Returns true if a workload that wants a warm broker comes before any paired one, which would warm it. */
+    /**
+     * Returns true if a separate warm-up is needed: a workload wants a warm broker, and no earlier workload has warm-up
+     * rounds of its own.
+     */
     private static boolean needsWarmUp(List<Workload> workloads) {
         return workloads.stream().takeWhile(it -> !it.isPaired()).anyMatch(Workload::wantsWarmBroker);
     }
 
-    /** Replication is measured only with several nodes, start-up only if the bench can start every target. */
+    /**
+     * Returns the workloads that can run. Replication needs several nodes, and start-up needs targets that the bench
+     * can start itself.
+     */
     private static List<String> runnable(List<Target> targets, List<String> names, PrintStream err) {
         List<String> runnable = new ArrayList<>(names);
         int nodes = targets.stream().mapToInt(Target::nodes).min().orElse(0);

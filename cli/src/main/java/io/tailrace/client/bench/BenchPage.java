@@ -6,17 +6,24 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Renders the results as a Markdown page: the test conditions, a table for each paired workload, and one for the others. */
+/**
+ * Renders the results as a Markdown page: the test conditions, a table for each {@linkplain Workload#isPaired paired}
+ * workload, and one for all others.
+ */
 public final class BenchPage {
 
-    /** The row titles of a paired workload by the rest of the measure's name, in page order. */
+    /**
+     * The row titles in the table of a {@linkplain Workload#isPaired paired} workload, in page order. The key is the
+     * measure's name without the workload's prefix.
+     */
     private static final Map<String, String> PAIRED_TITLES = new LinkedHashMap<>();
 
-    /** The row titles of other measures, in page order. */
+    /** The row titles in the table of the remaining workloads, by measure name, in page order. */
     private static final Map<String, String> TITLES = new LinkedHashMap<>();
 
     /**
-     * Prefixes of measures that appear only if {@link #TITLES} has a title for them. {@link Report} shows all measures.
+     * Measures whose names begin with one of these prefixes are left off the page unless {@link #TITLES} has them.
+     * {@link Report} shows all measures.
      */
     private static final List<String> COVERED = new ArrayList<>();
 

@@ -8,7 +8,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
- * Runs workloads in rounds, in each of which every target takes one turn.
+ * Runs workloads in rounds. In each round the workload runs once on every target, one after the other.
  *
  * <p>The speed of a machine drifts, but hardly within a round, so the drift cancels in the ratios of a round. The order
  * changes with each round, so that no target always follows the same other one.
@@ -32,7 +32,7 @@ final class BenchRounds {
     private final Function<List<Target>, Optional<OtherWork>> machine;
     private final List<String> summaries = new ArrayList<>();
 
-    /** @param machine reports the machine's work so far: {@link OtherWork#read} */
+    /** @param machine samples the machine's CPU counters, as {@link OtherWork#read} does */
     BenchRounds(Comparison comparison, Progress progress, Function<List<Target>, Optional<OtherWork>> machine) {
         this.comparison = comparison;
         this.progress = progress;

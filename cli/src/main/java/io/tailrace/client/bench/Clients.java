@@ -71,7 +71,8 @@ public final class Clients {
     public static void awaitCluster(Target target) throws Exception {
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(ADMIN_TIMEOUT_S);
         while (true) {
-            // A new client each time: a node that has not joined yet names only itself.
+            // Use a new client for each attempt. A node that has not joined yet lists only itself, and a client would
+            // keep asking that node.
             try (Admin admin = admin(target)) {
                 if (admin.describeCluster().nodes().get().size() >= target.nodes()) {
                     return;

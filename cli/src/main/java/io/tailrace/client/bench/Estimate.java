@@ -29,7 +29,7 @@ record Estimate(double median, double low, double high, int count) {
         return new Estimate(median, sorted[outside], sorted[count - 1 - outside], count);
     }
 
-    /** Estimates the ratio of samples with the same index. A pair of two zeros says nothing, and is skipped. */
+    /** Estimates the ratio of samples with the same index. Pairs of two zeros have no ratio, and are skipped. */
     static Estimate ofRatios(List<Double> dividends, List<Double> divisors) {
         return of(IntStream.range(0, Math.min(dividends.size(), divisors.size()))
                 .mapToObj(i -> dividends.get(i) / divisors.get(i))
@@ -42,7 +42,10 @@ record Estimate(double median, double low, double high, int count) {
         return rank(count) > 0;
     }
 
-    /** Returns the largest k for which the k-th lowest sample is above the true median in at most 2.5 % of all runs. */
+    /**
+     * Returns the rank k for which the k-th lowest and the k-th highest sample bound the median's 95 % confidence
+     * interval; 0 if there are too few samples.
+     */
     private static int rank(int count) {
         // Logarithms, because 0.5 to the power of the count underflows in a long run.
         double logProbability = count * Math.log(0.5);

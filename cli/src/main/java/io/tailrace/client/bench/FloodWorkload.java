@@ -149,7 +149,7 @@ record FloodWorkload(long turnMs) implements Workload {
 
         @Override
         public List<Measure> totals() throws Exception {
-            // A record whose send failed may be stored too.
+            // The log may have more records than were acknowledged, because a failed send may still have been stored.
             long stored = Clients.sumOfOffsets(target, topic, PARTITIONS, OffsetSpec.latest());
             if (stored < acknowledged.get() || stored > acknowledged.get() + failed.get()) {
                 throw new IOException("flood: " + target.name() + " acknowledged " + acknowledged

@@ -15,7 +15,7 @@ import java.util.Map;
 record SteadyWorkload(String name, Load load, Pace pace, int replicas, Map<String, String> topic, int backlogMb)
         implements Workload {
 
-    /** One replica on each node, up to three. */
+    /** The value of {@code replicas} that selects one replica on each node, up to three. */
     static final int ALL_NODES = 0;
 
     /**
@@ -26,7 +26,7 @@ record SteadyWorkload(String name, Load load, Pace pace, int replicas, Map<Strin
     record Load(int producers, int consumers, int partitions, int recordBytes, boolean keyed, int lingerMs) {}
 
     /**
-     * The rate and the turns.
+     * The rate and the duration of the load. A turn is the time for which one target is loaded in a round.
      *
      * @param ratePerS the records per second of all producers together
      * @param leadInS the seconds at the start of each turn whose latencies do not count
@@ -34,7 +34,7 @@ record SteadyWorkload(String name, Load load, Pace pace, int replicas, Map<Strin
      */
     record Pace(double ratePerS, int leadInS, int seconds, int rounds, int warmUpRounds) {
 
-        /** Returns many turns of one second. */
+        /** Returns a pace of many one-second rounds, in which the targets alternate quickly. */
         static Pace paired(double ratePerS) {
             return new Pace(Math.max(1, ratePerS), 0, 1, 40, 30);
         }

@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 /**
  * Defines the workloads.
  *
- * <p>{@code flush.messages} is set where durability must be the same on both sides, and left alone where each broker's
- * own default is the point: there, Tailrace syncs every batch and Apache Kafka none.
+ * <p>Workloads that compare equal durability set {@code flush.messages}. The others use each broker's default, with
+ * which Tailrace syncs every batch and Apache Kafka none.
  */
 public final class Suite {
 
@@ -24,7 +24,10 @@ public final class Suite {
             Map.of("linger.ms", 5, "batch.size", 65536, "acks", "all", "enable.idempotence", true);
     private static final Map<String, Object> SMALL_BATCHES =
             Map.of("linger.ms", 5, "batch.size", 4096, "acks", "1", "enable.idempotence", false);
-    /** The buffer is small: with these batches, a full one of the usual size outlasts the delivery timeout on a slow machine. */
+    /**
+     * Producer settings for small replicated batches. The buffer is small, because on a slow machine a full buffer of
+     * the usual size would not drain within the delivery timeout.
+     */
     private static final Map<String, Object> SMALL_REPLICATED =
             Map.of("linger.ms", 5, "batch.size", 1024, "acks", "all", "buffer.memory", 1L << 20);
 
@@ -57,7 +60,10 @@ public final class Suite {
         return List.of("bulk", "services", "quiet", FLOOD, "memory");
     }
 
-    /** Returns the default workloads for running brokers. The paired ones take long, and run only by name. */
+    /**
+     * Returns the default workloads for brokers that are already running. The {@linkplain Workload#isPaired paired}
+     * ones take long, so they run only if they are named.
+     */
     public static List<String> forRunningBrokers() {
         return all(1).entrySet().stream()
                 .filter(entry -> !entry.getValue().get().isPaired())

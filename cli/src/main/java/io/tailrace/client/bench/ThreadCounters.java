@@ -88,7 +88,7 @@ record ThreadCounters(Map<Path, Counts> threads) {
     private static Optional<Counts> read(Path task) {
         String status = text(task.resolve("status"));
         String io = text(task.resolve("io"));
-        // Read last: if the thread still has a time, the other files were complete.
+        // Read the CPU time last. If that succeeds, the thread was alive while the other files were read.
         return cpuNs(task).map(cpuNs -> counts(cpuNs, status, io));
     }
 

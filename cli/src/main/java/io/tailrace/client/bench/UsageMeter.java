@@ -11,11 +11,12 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Measures what a target uses for one record. It measures nothing if the target's processes are unknown.
+ * Measures a target's CPU time, system calls and disk operations per record. It measures nothing if the target's
+ * processes are unknown.
  *
  * <p>The target's threads are counted over the whole round, so work that it defers until after its turn is included.
- * Kernel threads and disks serve all targets, so they are counted during the turn. A turn ends with a sync: a broker
- * that leaves its writes to the kernel pays for them too, and does not delay the next one.
+ * Kernel threads and disks serve all targets, so they are counted only during this target's turn. A turn ends with a
+ * sync, so a broker that leaves its writes to the kernel pays for them too, and does not delay the next target.
  */
 final class UsageMeter {
 
@@ -31,7 +32,7 @@ final class UsageMeter {
     private long totalCpuNs;
     private long totalRecords;
 
-    /** The work of one turn. */
+    /** The load that runs on one target in one round. */
     interface Turn {
         void run() throws Exception;
     }
@@ -66,7 +67,7 @@ final class UsageMeter {
         }
     }
 
-    /** Returns the usage for each of the round's records, and begins the next round. */
+    /** Returns the round's usage per record, and begins the next round. */
     List<Measure> endRound(long records, boolean counts) throws IOException {
         ThreadCounters now = threads();
         ThreadCounters.Counts used = now.since(roundStart);
@@ -85,7 +86,7 @@ final class UsageMeter {
         kernelNs.ifPresent(
                 ns -> measures.add(new Measure(prefix + ".cpu_with_kernel", (used.cpuNs() + ns) * each / 1e3, "us")));
         measures.add(new Measure(prefix + ".context_switches", used.switches() * each, "1/rec"));
-        // The calls of another user's process are not readable, and would appear as none.
+        // Report system calls only if their counters are readable. For another user's process they would appear as 0.
         if (Files.isReadable(Path.of("/proc/" + target.pids().getFirst(), "io"))) {
             measures.add(new Measure(prefix + ".read_calls", used.reads() * each, "1/rec"));
             measures.add(new Measure(prefix + ".write_calls", used.writes() * each, "1/rec"));
@@ -95,7 +96,10 @@ final class UsageMeter {
         return measures;
     }
 
-    /** Returns the mean CPU time, which includes work that happens in only a few rounds. */
+    /**
+     * Returns the mean CPU time per record over all rounds. Unlike a median, it includes work that happens in only a
+     * few rounds.
+     */
     List<Measure> totals() {
         return isMeasurable
                 ? List.of(new Measure(prefix + ".all.cpu_without_jit", totalCpuNs / 1e3 / totalRecords, "us"))

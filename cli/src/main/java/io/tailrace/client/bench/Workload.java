@@ -34,12 +34,15 @@ interface Workload {
         return 3;
     }
 
-    /** Returns the default number of its own rounds that come before the measured ones. */
+    /** Returns the default number of unmeasured rounds before the measured ones. */
     default int warmUpRounds() {
         return 0;
     }
 
-    /** Returns true if the workload has many short turns, so that its ratios cancel other work on the machine. */
+    /**
+     * Returns true if the workload alternates between the targets in many short rounds. Other load on the machine then
+     * affects all targets alike, and cancels in their ratios.
+     */
     default boolean isPaired() {
         return warmUpRounds() > 0;
     }
@@ -47,7 +50,10 @@ interface Workload {
     /** Creates the topics and clients that last for all rounds on a target. */
     Session open(Target target) throws Exception;
 
-    /** The workload on one target. In each round, all sessions take a turn before any of them ends the round. */
+    /**
+     * The state of the workload on one target. In each round, {@link #turn} is called on all sessions before
+     * {@link #endRound} is called on any.
+     */
     interface Session {
 
         /** Loads the target, and blocks until it has done all the work. */
@@ -68,7 +74,7 @@ interface Workload {
         default void close() throws Exception {}
     }
 
-    /** A workload that keeps nothing between its turns. */
+    /** A workload that keeps no topics or clients between rounds. */
     interface OneShot extends Workload {
 
         /** Runs once, blocking, and returns the measures in a stable order. */

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.bench.gateway;
 
-/** Whether every client got all its records, once and in order. A bench that loses records measures nothing. */
+/**
+ * Checks that every client got all its records, once and in order. The results of a run that loses records would be
+ * meaningless.
+ */
 final class Check {
 
     private static final long PATIENCE_MS = 120_000;
@@ -9,11 +12,12 @@ final class Check {
     private Check() {}
 
     /**
-     * Waits for what is under way, and fails if it does not come.
+     * Waits for the records in flight, and fails if any are missing.
      *
-     * @param keyCount 0 if every client gets all records
-     * @param readers how many clients, the first ones, have credit; the others must have got nothing
-     * @param sent records written, keys in turn
+     * @param keyCount the number of keys, each with its own client; 0 if every client gets all records
+     * @param readers the number of clients, from the first, that have granted credit; the others must have received
+     *     nothing
+     * @param sent the number of records written, which were assigned to the keys round-robin
      */
     static void complete(Fleet fleet, int keyCount, int readers, long sent) throws InterruptedException {
         long expected = 0;

@@ -12,9 +12,10 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One subscriber. Looks into data frames only for the marks of the bench, and notices what is missing or comes twice.
+ * One WebSocket subscriber of the benchmark. It scans data frames for each record's {@link Mark} instead of parsing
+ * them, and counts missing and repeated records.
  *
- * <p>Belongs to the event loop of its socket; the counters may be read from elsewhere.
+ * <p>Confined to the event loop of its socket; the counters may be read from any thread.
  */
 final class Client {
 
@@ -34,14 +35,15 @@ final class Client {
     private volatile long wrong;
 
     /**
-     * What to subscribe to.
+     * The subscription of a client.
      *
-     * @param keyed whether client n wants key n and nothing else; its records are numbered then, one by one
-     * @param records credit; 0 to get nothing
-     * @param resumes whether tokens are kept, to come back with
-     * @param binary what binary messages bring, "records" or "batches", all of one partition; null for JSON
-     * @param tokens that of client n opens key n; null if the client asks for its key by a filter
-     * @param prefix of the keys that all clients ask for; null for all records
+     * @param keyed whether client n subscribes only to key n, whose records are numbered consecutively
+     * @param records the credit, which is the number of records that the gateway may send; 0 to receive none
+     * @param resumes whether the client keeps resume tokens, to continue after a reconnect
+     * @param binary the content of binary messages, "records" or "batches", all from one partition; null for JSON
+     * @param tokens access tokens, of which the n-th allows client n to read key n; null if clients select their key by
+     *     a filter
+     * @param prefix a key prefix by which all clients filter; null for all records
      */
     record Request(
             @Nullable String topic,
@@ -56,7 +58,7 @@ final class Client {
             this(topic, keyed, records, resumes, null, null, null);
         }
 
-        /** Whether the numbers of the records rise one by one. */
+        /** Returns true if the client must receive consecutive record numbers. */
         boolean isNumbered() {
             return keyed || binary != null;
         }
@@ -73,8 +75,8 @@ final class Client {
     }
 
     /**
-     * Says hello and subscribes. Runs {@code open} when the server has confirmed the subscription, or has welcomed a client
-     * without one.
+     * Sends the hello frame and subscribes. Runs {@code open} when the server has confirmed the subscription, or after
+     * the welcome frame if there is no subscription.
      */
     void start(WebSocket opened, Runnable open) {
         socket = opened;
@@ -111,7 +113,7 @@ final class Client {
     private void send(JsonObject frame) {
         WebSocket open = socket;
         if (open != null) {
-            // A socket that fails is missed when what it should bring does not come.
+            // Ignore a failed write. The final check notices the records that this client then misses.
             open.writeTextMessage(frame.encode()).onFailure(lost -> {});
         }
     }
@@ -196,7 +198,7 @@ final class Client {
         }
     }
 
-    /** Cuts the connection without a word. */
+    /** Closes the connection without unsubscribing. */
     void cut() {
         WebSocket open = socket;
         if (open != null) {
@@ -209,12 +211,12 @@ final class Client {
         return received;
     }
 
-    /** Records that were missing, came twice, or in the wrong order. */
+    /** Returns the number of records that were missing, repeated or out of order. */
     long wrong() {
         return wrong;
     }
 
-    /** The number that the next record of this client's key must have; -1 if none came yet. */
+    /** Returns the number that this client's next record must have; -1 before the first record. */
     long next() {
         return next;
     }

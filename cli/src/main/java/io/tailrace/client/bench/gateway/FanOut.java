@@ -20,33 +20,36 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers records to many clients: each to the one client that asked for its key, each to all, or all of them to a few.
- * Deliveries per second of the broker's CPU show what a core can do, whatever else runs on the machine. Much of that CPU goes
- * into taking the records in. So they are written once more without subscribers, and the difference is the gateway's. Let the
- * producer linger if that difference matters: otherwise its number of requests depends on how busy the machine is.
+ * Measures the delivery of records to many clients: each record to the one client of its key, each to all clients, or
+ * all to a few clients.
+ *
+ * <p>It reports deliveries per CPU second of the broker, which does not depend on other load on the machine. Much of
+ * that CPU is spent on producing. So the records are written once more without subscribers, and the difference is the
+ * gateway's cost. For an exact difference, let the producer linger; otherwise its number of requests depends on how
+ * busy the machine is.
  */
 final class FanOut implements GatewayBench.Scenario {
 
     enum Kind {
-        /** 512 bytes; client n wants key n. */
+        /** Records of 512 bytes; client n subscribes to key n with a filter. */
         ONE_KEY_EACH,
 
-        /** As before, and every tenth client grants no credit. */
+        /** Each client subscribes to its own key, and every tenth client grants no credit, so it receives nothing. */
         ONE_KEY_EACH_SOME_WITHOUT_CREDIT,
 
-        /** As the first, and the client has a token for its key in place of a filter. */
+        /** Each client has an access token that restricts it to its own key, instead of a filter. */
         ONE_TOKEN_EACH,
 
-        /** 1 KiB, four times a second. */
+        /** All clients get all records: 1 KiB, four times a second. */
         EVERYTHING_TO_ALL,
 
-        /** As before, and all clients have the same filter. */
+        /** All clients get all records, through the same filter. */
         EVERYTHING_BY_ONE_FILTER,
 
-        /** 512 bytes, to a few, in binary messages. */
+        /** A few clients get a stream of 512-byte records, in binary messages. */
         STREAM_OF_RECORDS,
 
-        /** As before, in batches as they are stored. */
+        /** A few clients get a stream of whole batches, as the log stores them. */
         STREAM_OF_BATCHES;
 
         boolean isKeyed() {
@@ -62,7 +65,7 @@ final class FanOut implements GatewayBench.Scenario {
     private static final int PARTITIONS = 4;
     private static final int FEW = 10;
 
-    /** What the clients need at least until they keep up: they begin with cold code. */
+    /** The minimum warm-up time, which the clients need until their code is compiled and they keep up. */
     private static final long WARM_MS = 5_000;
 
     private static final long PLENTY = 1L << 40;
@@ -75,10 +78,10 @@ final class FanOut implements GatewayBench.Scenario {
         this.kind = kind;
     }
 
-    /** What was seen while records went out. */
+    /** The deliveries during a measurement, and the broker's resource usage before and after it. */
     private record Seen(long deliveries, long bytes, double tookS, Optional<Used> before, Optional<Used> after) {}
 
-    /** What the broker has used so far. */
+    /** The broker's cumulative resource usage at one moment. */
     private record Used(ProcessStats process, ThreadTimes threads) {
         static Optional<Used> of(GatewayBench.Plan plan) {
             return plan.broker().pid().map(pid -> new Used(ProcessStats.read(pid), ThreadTimes.read(pid)));
@@ -113,7 +116,7 @@ final class FanOut implements GatewayBench.Scenario {
         return kind.binary() == null ? plan.clients() : Math.min(FEW, plan.clients());
     }
 
-    /** One for the key of each client. */
+    /** Creates an access token for each client, which allows it to read only its own key. */
     private static List<String> tokens(GatewayBench.Plan plan, int clients) throws IOException, InterruptedException {
         List<String> tokens = new ArrayList<>(clients);
         HttpClient http = HttpClient.newHttpClient();
@@ -145,7 +148,8 @@ final class FanOut implements GatewayBench.Scenario {
                     kind == Kind.EVERYTHING_BY_ONE_FILTER ? "k" : null);
             fleet.open(clients - starved, request, latency::add);
             fleet.open(starved, new Client.Request(topic, keyed, 0, false), latency::add);
-            // Else the clients' own memory is collected while it counts, and the pauses are taken for the broker's.
+            // Collect garbage now. Otherwise this process would pause during the measurement, and the pauses would
+            // count as the broker's latency.
             System.gc();
             try (Load load = new Load(plan.broker().bootstrap(), topic, shape)) {
                 Thread.sleep(Math.max(WARM_MS, plan.seconds() * 250L));
@@ -167,7 +171,10 @@ final class FanOut implements GatewayBench.Scenario {
         }
     }
 
-    /** The gateway's share is a difference, and is reported only if it stands out from the noise. */
+    /**
+     * Returns the CPU measures. The gateway's share is the total minus the cost of producing, and is reported only if
+     * it exceeds the noise.
+     */
     private List<Measure> cpu(Seen seen, Used before, Used after, double writingCores) {
         double cpuS = after.process.cpuS() - before.process.cpuS();
         double busyS = after.process.busyS() - before.process.busyS();
@@ -185,7 +192,10 @@ final class FanOut implements GatewayBench.Scenario {
         return found;
     }
 
-    /** What the same records cost a broker that is warm, without a subscriber, without the compiler's time. */
+    /**
+     * Measures how many cores the warm broker uses to store the same records without subscribers, not counting JIT
+     * compilation.
+     */
     private static double coresOfWriting(GatewayBench.Plan plan, String topic, Load.Shape shape)
             throws InterruptedException {
         try (Load load = new Load(plan.broker().bootstrap(), topic, shape)) {

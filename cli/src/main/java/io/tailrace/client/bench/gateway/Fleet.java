@@ -29,7 +29,10 @@ import java.util.function.LongConsumer;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Many subscribers, from several addresses of this machine, as one address has no more than 28,000 ports towards one server. */
+/**
+ * Many subscribers. They connect from several local addresses, because one address has only about 28,000 ports for
+ * connections to one server.
+ */
 final class Fleet implements AutoCloseable {
 
     private static final int AT_ONCE = 100;
@@ -46,7 +49,7 @@ final class Fleet implements AutoCloseable {
     private final String host;
     private final int port;
 
-    /** What comes from the network, before anything is unpacked. */
+    /** Counts the bytes received from the network, before decompression. */
     @ChannelHandler.Sharable
     private static final class Received extends ChannelInboundHandlerAdapter {
         private final LongAdder bytes = new LongAdder();
@@ -94,7 +97,8 @@ final class Fleet implements AutoCloseable {
     }
 
     /**
-     * Connects clients, some at a time, and waits. A client that is asked to retry later does so, beside the others.
+     * Connects clients, a limited number at a time, and waits for all. Clients that the gateway asks to retry later do
+     * so in the background.
      *
      * @param openedNs receives each client's time from the first attempt to the open connection
      */
@@ -147,7 +151,10 @@ final class Fleet implements AutoCloseable {
         ((WebSocketInternal) socket).channelHandlerContext().pipeline().addFirst(received);
     }
 
-    /** The delay that a busy server asked for, plus a part of a second, so that clients do not all return together. */
+    /**
+     * Returns the delay that a busy server has requested, plus a random part of a second, so that clients do not all
+     * return together.
+     */
     private static Optional<Long> retryAfterMs(Throwable failure) {
         return failure instanceof UpgradeRejectedException it && it.getStatus() == BUSY
                 ? Optional.ofNullable(it.getHeaders().get(HttpHeaders.RETRY_AFTER))
@@ -156,7 +163,7 @@ final class Fleet implements AutoCloseable {
                 : Optional.empty();
     }
 
-    /** Received by all of them since they were open, with what frames them. */
+    /** Returns the bytes that all clients have received since they connected, including framing. */
     long bytes() {
         return received.bytes.sum();
     }

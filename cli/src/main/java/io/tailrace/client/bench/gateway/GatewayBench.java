@@ -19,16 +19,17 @@ public final class GatewayBench {
     private GatewayBench() {}
 
     /**
-     * What to run, and where.
+     * The scenarios to run, and the gateway to measure.
      *
-     * @param http {@code host:port} of the gateway
+     * @param http the {@code host:port} of the gateway
      * @param broker the node's Kafka listener, and its process if that is known
-     * @param clients WebSockets; of a stream of records or batches, ten at most
-     * @param ratePerS records a second where each has one reader
-     * @param fullRatePerS records a second without subscribers
-     * @param lingerMs how long producers wait for more to go with a record that has one reader
-     * @param seconds that each scenario is measured, after a quarter of it, and five seconds at least, to warm up
-     * @param compress whether the WebSockets offer to
+     * @param clients the number of WebSockets; the scenarios with binary streams use at most ten
+     * @param ratePerS the records per second in the scenarios where each record has one reader
+     * @param fullRatePerS the records per second in the scenario whose subscribers read nothing
+     * @param lingerMs the producer's {@code linger.ms} in the scenarios where each record has one reader
+     * @param seconds how long each scenario is measured, after a warm-up of a quarter of that, and at least five
+     *     seconds
+     * @param compress whether the WebSockets offer compression
      */
     public record Plan(
             String http,
@@ -48,7 +49,7 @@ public final class GatewayBench {
         List<Measure> run(Plan plan) throws Exception;
     }
 
-    /** Every scenario's name, in the order of running. */
+    /** Returns the names of all scenarios, in execution order. */
     public static Set<String> names() {
         return all().keySet();
     }

@@ -16,14 +16,16 @@ final class HeapProbe {
 
     private HeapProbe() {}
 
-    /** Collects garbage there and returns the remaining bytes; empty without a {@code jcmd}. */
+    /**
+     * Runs a garbage collection in that JVM, and returns the heap that is still used; empty if {@code jcmd} is missing.
+     */
     static OptionalLong liveBytes(long pid) throws IOException, InterruptedException {
         Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
         if (!Files.isExecutable(jcmd)) {
             return OptionalLong.empty();
         }
         run(jcmd, pid, "GC.run");
-        // Of the generations; what comes after them is class metadata.
+        // Sum only the heap's generations, which are listed before Metaspace.
         String text = run(jcmd, pid, "GC.heap_info").split("Metaspace", 2)[0];
         Matcher used = USED.matcher(text);
         long bytes = 0;

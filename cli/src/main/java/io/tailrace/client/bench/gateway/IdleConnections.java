@@ -7,12 +7,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** What a connection costs that does nothing: memory, and the CPU of keeping it alive. Says nothing without the broker's process. */
+/**
+ * Measures the memory and the CPU that an idle connection costs. It reports nothing if the broker's process is unknown.
+ */
 final class IdleConnections implements GatewayBench.Scenario {
 
     private static final Client.Request NOTHING = new Client.Request(null, false, 0, false);
 
-    /** Opened and closed before: a broker's first connections load classes and fill pools. */
+    /**
+     * The number of warm-up connections. They are opened and closed first, because a broker's first connections load
+     * classes and fill pools.
+     */
     private static final int FIRST = 200;
 
     @Override

@@ -6,7 +6,7 @@ import java.util.List;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
-/** Latencies from several event loops, counted while they are wanted. */
+/** Collects latencies from several event loops, but only while the measurement runs. */
 final class Latency {
 
     private static final long HIGHEST_NS = 600_000_000_000L;
@@ -14,7 +14,7 @@ final class Latency {
     private final Histogram histogram = histogram();
     private volatile boolean counting;
 
-    /** One that several threads may add to, nanoseconds. */
+    /** Returns a thread-safe histogram for nanoseconds. */
     static Histogram histogram() {
         return new ConcurrentHistogram(HIGHEST_NS, 3);
     }

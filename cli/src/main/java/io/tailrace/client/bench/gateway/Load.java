@@ -11,7 +11,10 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** Writes records at an even pace from a thread of its own, keys in turn; a latency counts from when a record was due. */
+/**
+ * Writes records at a constant rate on its own thread, with keys in round-robin order. Latencies count from the time at
+ * which a record was due.
+ */
 final class Load implements AutoCloseable {
 
     private static final long HIGHEST_NS = 120_000_000_000L;
@@ -27,11 +30,11 @@ final class Load implements AutoCloseable {
     private volatile long sent;
 
     /**
-     * What to write.
+     * The size, keys and rate of the records.
      *
      * @param keyCount record n has key n modulo this; 0 for records without a key
-     * @param ratePerS records a second
-     * @param lingerMs how long the producer waits for more to go with a record
+     * @param ratePerS the records per second
+     * @param lingerMs the producer's {@code linger.ms}
      */
     record Shape(int recordBytes, int keyCount, double ratePerS, int lingerMs) {}
 
@@ -82,17 +85,20 @@ final class Load implements AutoCloseable {
         }
     }
 
-    /** Acknowledged so far. */
+    /** Returns the number of records that are acknowledged so far. */
     long written() {
         return written.get();
     }
 
-    /** From when a record was due to its acknowledgement. */
+    /** Returns the latencies from the time at which a record was due to its acknowledgement. */
     Histogram acks() {
         return acks;
     }
 
-    /** Stops and waits for what is under way; how many records there are of each key, in the order of the keys' numbers, follows from {@link #sent}. */
+    /**
+     * Stops writing, and waits for the records in flight. Keys are used round-robin, so the count for each key follows
+     * from {@link #sent}.
+     */
     long finish() throws InterruptedException {
         stopping = true;
         thread.join();

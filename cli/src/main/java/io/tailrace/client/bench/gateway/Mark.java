@@ -7,9 +7,10 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * What the bench writes into a value, to be found in whatever form the gateway wraps it: {@code @}, when the record was due (System.nanoTime of
- * this process, 19 digits), {@code #}, its number among those of its key (10 digits), and fields with numbers up to the length wanted: a text that
- * shrinks like others when it is compressed.
+ * The marker that the bench writes into each value, and finds again in any message format of the gateway. It consists
+ * of {@code @}, the time at which the record was due ({@link System#nanoTime} of this process, 19 digits), {@code #},
+ * and the record's number within its key (10 digits). Numeric fields pad the value to its length, so that it compresses
+ * like ordinary data.
  */
 final class Mark {
 
@@ -18,7 +19,7 @@ final class Mark {
     private static final int TEXT_BYTES = 1 << 16;
     private static final int SEED = 7;
 
-    /** Shortest value that holds a mark. */
+    /** The size of a marker, which is also the minimum size of a value. */
     static final int BYTES = 2 + TIME_DIGITS + NUMBER_DIGITS;
 
     private static final byte[] TEXT = text();

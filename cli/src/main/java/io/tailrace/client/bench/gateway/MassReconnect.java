@@ -11,7 +11,10 @@ import java.util.Optional;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
-/** All clients lose their connections at once, while records go on coming, and come back with their tokens: nothing missing, nothing twice. */
+/**
+ * Disconnects all clients at once while records keep arriving. They reconnect with their resume tokens, and must get
+ * each record exactly once.
+ */
 final class MassReconnect implements GatewayBench.Scenario {
 
     private static final int PARTITIONS = 4;

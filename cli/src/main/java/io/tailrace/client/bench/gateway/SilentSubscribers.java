@@ -11,27 +11,28 @@ import java.util.Optional;
 import org.HdrHistogram.Histogram;
 
 /**
- * Subscribers that grant nothing, beside a topic that is written at full rate: they must cost the producer nothing, and no memory by the record.
+ * Checks that subscribers which grant no credit, and so read nothing, do not slow down a producer at full rate, and do
+ * not make the broker's memory grow with the records.
  *
- * <p>It writes in turn to the topic that all of them subscribe to and to one without subscribers. Both use the same connections
- * in the same minutes, so other work on the machine affects both alike. Resident memory is sampled throughout.
+ * <p>It writes alternately to the subscribed topic and to one without subscribers. Both use the same connections in the
+ * same minutes, so other work on the machine affects both alike. Resident memory is sampled throughout.
  */
 final class SilentSubscribers implements GatewayBench.Scenario {
 
     private static final int PARTITIONS = 4;
     private static final int ROUNDS = 5;
 
-    /** The topic without subscribers is written for a third of the time of the other. */
+    /** The topic without subscribers is written for a third as long as the subscribed one. */
     private static final int THIRD = 3;
 
     private static final long SAMPLE_MS = 1_000;
     private static final double MIB = 1048576.0;
 
-    /** What is written is soon of no use: ten minutes of it need not fill the disk. */
+    /** Topic settings with a small retention, so that a long run does not fill the disk. */
     private static final Map<String, String> SMALL =
             Map.of("segment.bytes", "33554432", "retention.bytes", "67108864", "file.delete.delay.ms", "1000");
 
-    /** Resident memory as time goes by, from a first look on. */
+    /** Samples of the broker's resident memory over time. */
     private static final class Memory {
         private final List<Double> mib = new ArrayList<>();
 
@@ -63,7 +64,7 @@ final class SilentSubscribers implements GatewayBench.Scenario {
         }
     }
 
-    /** What a producer saw. */
+    /** The throughput and the latencies that a producer has measured. */
     private static final class Written {
         private final Histogram acks = Latency.histogram();
         private long records;
@@ -86,7 +87,7 @@ final class SilentSubscribers implements GatewayBench.Scenario {
         Memory memory = new Memory();
         double turnS = (double) plan.seconds() / ROUNDS;
         try (Fleet fleet = new Fleet(plan.http(), plan.clients(), plan.compress())) {
-            write(plan, other, turnS, new Written(), new Memory()); // the broker gets warm
+            write(plan, other, turnS, new Written(), new Memory()); // warms the broker up
             fleet.open(plan.clients(), new Client.Request(subscribed, false, 0, false), ns -> {});
             for (int round = 0; round < ROUNDS; round++) {
                 write(plan, other, turnS / THIRD, alone, memory);
@@ -111,7 +112,7 @@ final class SilentSubscribers implements GatewayBench.Scenario {
         return found;
     }
 
-    /** Writes for some time, after a tenth of it to get going. */
+    /** Writes for the given time, after a warm-up of a tenth of it. */
     private static void write(GatewayBench.Plan plan, String topic, double seconds, Written written, Memory memory)
             throws InterruptedException {
         Load.Shape shape = new Load.Shape(512, 1000, plan.fullRatePerS(), 0);

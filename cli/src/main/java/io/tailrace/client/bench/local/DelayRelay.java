@@ -73,7 +73,8 @@ final class DelayRelay implements Closeable {
                 start(() -> relay(accepted));
             }
         } catch (IOException closed) {
-            // After any other failure the nodes lose their links, and the workload reports that.
+            // The listener was closed. After any other failure the nodes lose their connections, and the workload
+            // reports that.
         }
     }
 
@@ -132,7 +133,8 @@ final class DelayRelay implements Closeable {
                     window.release(bytes.remaining());
                 }
             } catch (IOException | InterruptedException ended) {
-                // Both sockets are closed now. The reader may be waiting for the window, and must see that.
+                // Both sockets are closed now. Wake the reading thread if it waits for buffer space, so that it ends
+                // too.
                 window.release(MAX_IN_FLIGHT_BYTES);
             }
         }

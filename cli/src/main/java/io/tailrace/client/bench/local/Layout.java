@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The addresses of one side's nodes. Each node has a block of ports: for clients, for clients with TLS, and three for
- * the other nodes.
+ * The addresses of one benchmarked cluster's nodes. Each node has a block of ports: for clients, for clients with TLS,
+ * and three for the other nodes.
  *
  * @param firstPorts the first port of each node's block; a node's id is its index plus one
  * @param peerHost the host at which nodes reach each other: {@link #HOST}, or {@link #RELAY_HOST} with a delay
@@ -24,13 +24,19 @@ record Layout(List<Integer> firstPorts, String peerHost, boolean tls) {
 
     static final String HOST = "127.0.0.1";
 
-    /** Tailrace advertises another host to its peers, but no other port. So relays use the same ports on this host. */
+    /**
+     * The host of the delaying relays. They use the nodes' own port numbers, because Tailrace can advertise another
+     * host to its peers, but not another port.
+     */
     static final String RELAY_HOST = "127.0.0.2";
 
     static final int PEER_PORTS = 3;
     private static final int BLOCK = 2 + PEER_PORTS;
 
-    /** The range is below the ephemeral ports, which outgoing connections could take before a node starts. */
+    /**
+     * The lowest port for nodes. Their range lies below the ephemeral ports, which outgoing connections could take
+     * before a node starts.
+     */
     private static final int MIN_PORT = 10_000;
 
     private static final int MAX_PORT = 32_000;

@@ -243,7 +243,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         return facts;
     }
 
-    /** Starts one side after the other, because many JVMs that start at once can miss their timeouts. */
+    /** Starts one cluster after the other, because many JVMs that start at once can miss their timeouts. */
     @Override
     public List<Target> targets() throws Exception {
         List<Target> targets = new ArrayList<>();

@@ -93,7 +93,10 @@ record TailraceNode(String program, Path home) implements Build {
         return StartScript.of(folder, "", command);
     }
 
-    /** Returns the command up to its arguments. The script itself would train a class archive during the measurement. */
+    /**
+     * Returns the java command without the program's arguments. It bypasses {@code bin/tailrace}, which would build a
+     * class archive during the measurement.
+     */
     private List<String> launcher() throws IOException {
         List<String> command = new ArrayList<>(
                 List.of("env", "MALLOC_MMAP_THRESHOLD_=1048576", "MALLOC_TRIM_THRESHOLD_=16777216", java()));

@@ -68,7 +68,8 @@ public final class Cluster implements AutoCloseable {
             // Retriable, because another node may take over.
             boolean isGone =
                     error.getCause() instanceof ConnectException || error.getCause() instanceof SocketTimeoutException;
-            // This is the broker's advertised address, so --server would not help.
+            // For an address that a broker has advertised, the error points to advertised.listeners, because --server
+            // would not help.
             String sentence = bootstrap.contains(address)
                     ? error.getMessage()
                     : "node %d says it is at %s, but %s (see advertised.listeners)"

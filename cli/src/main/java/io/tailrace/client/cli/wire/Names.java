@@ -19,7 +19,8 @@ final class Names {
                 InetAddress.getByAddress(host, LOOPBACK_4), InetAddress.getByAddress(host, LOOPBACK_6)
             };
         }
-        // The first lookup scans all jars of the context class loader for a resolver. Ours have none.
+        // Hide the application's class loader during the lookup. The JDK would scan all its jars for a resolver
+        // provider, and they have none.
         Thread thread = Thread.currentThread();
         ClassLoader ours = thread.getContextClassLoader();
         thread.setContextClassLoader(ClassLoader.getPlatformClassLoader());

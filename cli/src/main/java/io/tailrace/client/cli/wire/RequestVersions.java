@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.cli.wire;
 
-/** The versions of the requests that commands send. The table of kafka-clients would load every message class. */
+/**
+ * The versions of the requests that commands send. It replaces {@code ApiKeys} of kafka-clients, which would load every
+ * message class.
+ */
 final class RequestVersions {
 
     private static final int NEVER = Short.MAX_VALUE;

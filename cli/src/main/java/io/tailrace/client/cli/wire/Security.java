@@ -35,7 +35,7 @@ public final class Security {
 
     private static Optional<Login> readLogin(Map<String, String> properties) {
         Map<String, String> mine = new HashMap<>(properties);
-        mine.put(PROTOCOL, "SASL_PLAINTEXT"); // TLS is read below
+        mine.put(PROTOCOL, "SASL_PLAINTEXT"); // parse only the login here; TLS is set up separately
         try {
             return ClientSecurity.of(mine).login();
         } catch (RuntimeException unusable) {
