@@ -34,8 +34,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One WebSocket after its handshake (RFC 6455), on Netty's frames. It assembles messages, answers pings and performs the closing handshake. It
- * takes the connection over from Vert.x, which would keep a write queue and other unused state: six sevenths of an idle connection's memory.
+ * One WebSocket after its handshake (RFC 6455), on Netty's frames. It assembles messages, answers pings and performs
+ * the closing handshake. It takes the connection over from Vert.x, whose write queue and other unused state would be
+ * six sevenths of an idle connection's memory.
  *
  * <p>Belongs to the socket's event loop. It calls its listener on the given Vert.x context of that event loop.
  */
@@ -92,13 +93,13 @@ final class FrameSocket extends ChannelInboundHandlerAdapter {
         /** The client has sent a close frame. Called before {@link #onClosing}. @param status of the frame, or -1 */
         default void onGoodbye(int status) {}
 
-        /** The last chance to send a message. */
+        /** Called before the socket closes. It is the last chance to send a message. */
         default void onClosing() {}
 
         /** A full socket accepts bytes again. */
         default void onWritable() {}
 
-        /** The last event. */
+        /** Called when the socket has closed. No callback follows. */
         default void onClosed() {}
     }
 
@@ -320,7 +321,7 @@ final class FrameSocket extends ChannelInboundHandlerAdapter {
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext same) {
         if (same.channel().isWritable()) {
-            // Deferred, as the running flush would miss bytes that are written now.
+            // Notify in a later task, because Netty calls this during a flush that would miss bytes written now.
             context.runOnContext(later -> listener.onWritable());
         }
     }

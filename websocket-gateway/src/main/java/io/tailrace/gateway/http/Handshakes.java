@@ -33,7 +33,10 @@ final class Handshakes {
 
     private static final int UNAVAILABLE = 503;
 
-    /** Names what nginx needs, which removes these headers by default. */
+    /**
+     * The error text for a WebSocket request without upgrade headers. It explains the nginx setting, because nginx
+     * removes these headers by default.
+     */
     static final String NEEDS_UPGRADE =
             "this is the address of a WebSocket, and the request lacks the headers Upgrade and Connection; behind nginx,"
                     + " add these lines to the location: proxy_set_header Upgrade $http_upgrade; proxy_set_header"
@@ -93,13 +96,19 @@ final class Handshakes {
         }
     }
 
-    /** Firefox sends {@code keep-alive, Upgrade}. */
+    /**
+     * Returns true if the Connection header contains "upgrade". It may have other values too: Firefox sends
+     * {@code keep-alive, Upgrade}.
+     */
     private static boolean upgrades(HttpServerRequest request) {
         return request.headers().getAll(HttpHeaders.CONNECTION).stream()
                 .anyMatch(it -> it.toLowerCase(Locale.ROOT).contains("upgrade"));
     }
 
-    /** Kafka's protocol can administer the cluster, so it needs either a login or an origin that may administer. */
+    /**
+     * Returns why a client may not use Kafka's protocol over a WebSocket, if so. That protocol can administer the
+     * cluster, so it needs either a login or an origin that may administer.
+     */
     private Optional<String> refusalToKafka(HttpServerRequest request) {
         if (reception.isLimitedToKeys(request)) {
             return Optional.of("the token opens some keys only, and Kafka's protocol has records of all keys");
@@ -196,8 +205,8 @@ final class Handshakes {
     }
 
     /**
-     * A page cannot read why a handshake failed, and would retry for ever. So a client of the gateway protocol gets a socket that only
-     * delivers the error and closes.
+     * Rejects a client with a reason. A browser script cannot read why a handshake failed, and would retry forever. So
+     * a client of the gateway protocol gets a socket that only delivers the error and closes.
      */
     private void turnAway(HttpServerRequest request, SubProtocol spoken, String text) {
         if (spoken == SubProtocol.KAFKA || !(admission.step(System.nanoTime()) instanceof Admission.Verdict.Enter)) {

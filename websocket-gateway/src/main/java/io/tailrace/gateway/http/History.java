@@ -36,7 +36,10 @@ final class History {
 
     private static final int MAX_RUNNING_PER_TOPIC = 2;
 
-    /** The time limits of a search. One with an index ends long before its limit, unless the node is overloaded. */
+    /**
+     * The time limits of a search by scanning, and of one by key index. An indexed search ends long before its limit,
+     * unless the node is overloaded.
+     */
     private static final long SCAN_NS = TimeUnit.SECONDS.toNanos(3);
 
     private static final long LOOKUP_NS = TimeUnit.SECONDS.toNanos(10);
@@ -52,7 +55,7 @@ final class History {
 
     private record LineKey(Uuid topic, boolean isByKey) {}
 
-    /** The searches of one topic. The limits on connections and subscriptions bound the queue. */
+    /** The running and waiting searches of one topic. The limits on connections and subscriptions bound the queue. */
     private final class Line {
         private final Queue<Promise<Void>> waiting = new ArrayDeque<>();
         private int running;
@@ -85,7 +88,7 @@ final class History {
     }
 
     /**
-     * @param ranges what the available partitions held when the search began
+     * @param ranges the offset ranges of the available partitions when the search began
      * @param matches oldest first. If they did not fit in memory together, none has its encoded record
      * @param older the ranges that can hold older matches
      * @param isPartial whether matches can be missing, because time ran out or a partition was unavailable
@@ -149,14 +152,14 @@ final class History {
         });
     }
 
-    /** Waits for memory for as long as the client stays. */
+    /** Reserves memory for a search, and keeps waiting for it as long as the client is connected. */
     private Future<HttpMemory.Share> reserve(Request request) {
         return HttpMemory.ofThisProcess()
                 .take(context, request.isWanted().getAsBoolean() ? MEMORY.heapBytes() : 0)
                 .recover(noRoom -> reserve(request));
     }
 
-    /** Repeats a search where it ended for lack of memory. */
+    /** A search in progress. If one call stops at its memory limit, the next continues where it ended. */
     private final class Search {
         private final Request request;
         private final List<Range> ranges;

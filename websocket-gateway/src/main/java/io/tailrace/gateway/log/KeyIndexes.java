@@ -65,7 +65,7 @@ public final class KeyIndexes {
 
     private static final int MAX_OPEN_FILES = Math.clamp(Runtime.getRuntime().maxMemory() >> 21, 16, 256);
 
-    /** Open indexes catch up this often, so that a look-up has little left to read. */
+    /** The interval at which open indexes read new records, so that a lookup has little left to read. */
     private static final long FOLLOW_MS = 10_000;
 
     private static final long CLEAN_MS = TimeUnit.MINUTES.toMillis(10);
@@ -308,7 +308,10 @@ public final class KeyIndexes {
         private final PartitionKey partition;
         private final KeyIndex index;
 
-        /** The requests that arrived before the read in flight began, and after. Only the former can rely on the end that it reports. */
+        /**
+         * The waiting requests: {@code early} ones arrived before the running log read began, and {@code late} ones
+         * after. Only the early ones can rely on the end offset that this read reports.
+         */
         private final Map<Request, Long> early = new HashMap<>();
 
         private final Map<Request, Long> late = new HashMap<>();
@@ -362,7 +365,8 @@ public final class KeyIndexes {
                 isReading = true;
                 catchUpStartMs = System.currentTimeMillis();
                 behind.add(this);
-                context.runOnContext(later -> readOn()); // requests that are queued now share the read
+                // In a later task, so that the requests that are already queued share the read.
+                context.runOnContext(later -> readOn());
             }
         }
 
@@ -393,7 +397,7 @@ public final class KeyIndexes {
                 return !at.equals(Position.at(start));
             }
             if (result.error() != Errors.NONE) {
-                return false; // the requests scan, and report the partition as unavailable
+                return false; // The waiting requests fall back to scanning, which reports the partition as unavailable
             }
             long before = index.heapBytes();
             try {

@@ -67,12 +67,15 @@ public final class LogReads {
     private static final int NO_LEADER_EPOCH = -1;
     private static final int LEAST_BYTES = 4096;
 
-    /** A subscriber to keys uses the index if it is this many offsets behind and its last read had fewer matches than the second number. */
+    /**
+     * A subscriber that filters by key uses the key index if it is this many offsets behind, and its last read had only
+     * a few matches (the next constant).
+     */
     private static final int FAR_BEHIND = 2_000;
 
     private static final int FEW_MATCHES = 8;
 
-    /** How long such a subscriber waits for an index that is catching up, before it scans on. */
+    /** How long a lagging subscriber waits for a key index that is catching up, before it scans the log instead. */
     private static final long INDEX_WAIT_MS = 1_000;
 
     private final LogShards logs;
@@ -112,8 +115,9 @@ public final class LogReads {
     }
 
     /**
-     * Extends a chunk up to the next record of the subscriber's keys. The read before it has checked the position for gaps. The last
-     * offset is never skipped, as reading it gives the position its leader epoch.
+     * Uses the key index to move a chunk's next position ahead to the next record with one of the subscriber's keys.
+     * This is safe because the preceding read has checked the position for gaps. The log's last offset is never
+     * skipped, because reading it supplies the position's leader epoch.
      */
     private Future<ReadOutcome<Buffer>> skipOtherKeys(
             PartitionKey partition, Filter filter, ReadOutcome<Buffer> outcome) {
@@ -146,7 +150,10 @@ public final class LogReads {
                 .otherwise(failure -> atItsPlace(group, unavailable(partition, failure)));
     }
 
-    /** Filtered-out records use no credit and little work, so shared and filtered reads are large. */
+    /**
+     * Returns the size of a read. Shared and filtered reads are larger than the credit, because records that are
+     * filtered out use no credit and little work.
+     */
     private static int bytesFor(Backlog.Group group) {
         boolean shared =
                 group.readers().size() > 1 || !group.first().view().filter().isAll();
@@ -154,7 +161,10 @@ public final class LogReads {
         return group.latestPerKey() ? CONFLATED_BYTES : shared ? Math.max(SHARED_BYTES, granted) : granted;
     }
 
-    /** An outcome about a position, without records, applies only to the readers at that position. */
+    /**
+     * Gives an outcome without records, such as an offset out of range, to those readers of the group that are at the
+     * read's start position.
+     */
     private static Map<Reader, ReadOutcome<Buffer>> atItsPlace(Backlog.Group group, ReadOutcome<Buffer> outcome) {
         Map<Reader, ReadOutcome<Buffer>> outcomes = new HashMap<>();
         for (Reader reader : group.readers()) {
@@ -219,7 +229,10 @@ public final class LogReads {
         return logs.ask(partition, read).map(reply -> reply.results().get(0));
     }
 
-    /** Returns work for a worker, which decodes for all that are interested and releases the result's records. It can be repeated. */
+    /**
+     * Returns a task for a worker that decodes a read's records for all subscribers, and releases them. The task may be
+     * run more than once.
+     */
     static Supplier<SharedDecoder.Pass> decodingForAll(
             PartitionKey partition, Position position, Credit.Grant chunk, Interests interests, Read.Result result) {
         List<Read.AbortedTransaction> aborted = result.aborted() == null ? List.of() : result.aborted();
@@ -336,7 +349,7 @@ public final class LogReads {
                     }
                     return result.offset() >= 0 || timestamp == ListOffsetsRequest.LATEST_TIMESTAMP
                             ? Future.succeededFuture(located(partition, Position.at(Math.max(0, result.offset()))))
-                            : offset(partition, ListOffsetsRequest.LATEST_TIMESTAMP); // no record is that new
+                            : offset(partition, ListOffsetsRequest.LATEST_TIMESTAMP); // all records are older
                 })
                 .otherwise(failure -> notLocated(partition, unavailable(partition, failure)));
     }

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogSearch {
 
-    /** How long a call continues after its first piece, for a client that will request the rest. */
+    /** How long a call keeps searching after its first read of a range, if the client will request the rest. */
     public static final long MOMENT_NS = 250_000_000;
 
     private static final int LEAST_READ_BYTES = 1 << 16;
@@ -47,7 +47,7 @@ public final class LogSearch {
     /** A response ends with the record that reaches this size; a search holds about as much while it runs. */
     private static final long MOST_ANSWER_BYTES = 4 << 20;
 
-    /** The maximum size of one piece, however few of its records match. */
+    /** The maximum number of bytes to scan in one step of a search, even if few records match. */
     private static final long MOST_PIECE_BYTES = 8 << 20;
 
     /** The heap that one call takes: records found, a read being unpacked and encoded, and the response. */
@@ -56,12 +56,15 @@ public final class LogSearch {
     /** How long a search waits for an index that is catching up, before it scans the log. */
     private static final long INDEX_WAIT_MS = 1_000;
 
-    /** Each hit of the index can cost a read, so a piece starts with few. Pieces grow while their hits lie close together. */
+    /**
+     * The number of offsets to request from the key index in a search's first step. It is small, because each may cost
+     * a read; it grows while the offsets lie close together.
+     */
     private static final int FIRST_HITS = 64;
 
     private static final int MAX_HITS = 4096;
 
-    /** Hits that are at most this many offsets apart share a read. */
+    /** Offsets from the key index that are at most this far apart are fetched in one read. */
     private static final int NEAR_OFFSETS = 32;
 
     private final LogShards logs;
@@ -94,7 +97,7 @@ public final class LogSearch {
     /**
      * The result of one call.
      *
-     * @param matches all with their JSON
+     * @param matches the records found, all with their JSON
      * @param rest where to continue; empty if the search is complete
      * @param unread partitions that could not be read
      */
@@ -125,7 +128,9 @@ public final class LogSearch {
                 if (found != null) {
                     ranges.add(new Range(partition, found.logStartOffset(), found.highWatermark(), Range.UNKNOWN));
                 } else if (!nodes.containsKey(topic.partitions().get(partition).leader())) {
-                    unread.add(partition); // otherwise the partition was never written
+                    // Its leader is unreachable. If the leader has responded without it, the partition was never
+                    // written.
+                    unread.add(partition);
                 }
             }
             return new Extent(ranges, unread);
@@ -141,7 +146,7 @@ public final class LogSearch {
     /**
      * Runs a search. Never fails.
      *
-     * @param momentNs how long it continues after its first piece
+     * @param momentNs how long the search continues after its first step
      */
     public Future<Answer> run(TopicImage topic, SearchPlan plan, SearchScan scan, int wanted, long momentNs) {
         return run(topic, plan, scan, wanted, new Bounds(momentNs, MOST_ANSWER_BYTES), Map.of());
@@ -150,8 +155,9 @@ public final class LogSearch {
     /**
      * The limits of a search that has not found enough matches.
      *
-     * @param momentNs how long it continues after its first piece
-     * @param answerBytes the response ends with the record that reaches this size; the search uses {@link #heapBytes} meanwhile
+     * @param momentNs how long the search continues after its first step
+     * @param answerBytes the response ends with the record that reaches this size; the search uses {@link #heapBytes}
+     *     meanwhile
      */
     public record Bounds(long momentNs, long answerBytes) {
 
@@ -196,7 +202,7 @@ public final class LogSearch {
         /** The size of the JSON of the matches in the plan. */
         private long heldBytes;
 
-        /** The number of hits to request from the index for the next piece. */
+        /** The number of offsets to request from the key index in the next step. */
         private int maxHits;
 
         Run(
@@ -213,7 +219,7 @@ public final class LogSearch {
             this.wanted = wanted;
             this.bounds = bounds;
             this.maxHits = Math.min(wanted, FIRST_HITS);
-            // Each partition holds some matches before the first one is certain, so they share the budget.
+            // The partitions share the memory budget, because each must hold some matches before their order is known.
             this.mostFoundBytes = Math.max(LEAST_READ_BYTES, bounds.answerBytes() / Math.max(1, plan.partitions()));
         }
 
@@ -228,7 +234,10 @@ public final class LogSearch {
             return reading(piece).compose(Reading::on).compose(read -> on());
         }
 
-        /** Replaces the plan's piece by the index's hits, if the search is for keys and the index covers the piece. */
+        /**
+         * Prepares the read of the plan's next offset range. If the search is for keys and the key index covers the
+         * range, only the offsets that the index returns are read.
+         */
         private Future<Reading> reading(Piece piece) {
             Range range = plan.range(piece);
             PartitionKey partition = PartitionKey.of(topic, piece.partition());
@@ -279,7 +288,7 @@ public final class LogSearch {
                     .sum();
         }
 
-        /** Reads one piece, which may take several log reads. */
+        /** Reads one offset range of a search, which may take several log reads. */
         private final class Reading {
             private final Piece piece;
             private final PartitionKey partition;
@@ -293,7 +302,10 @@ public final class LogSearch {
             private boolean lost;
             private int reads;
 
-            /** The only offsets that can match, without those that were read; null if the whole piece is scanned. */
+            /**
+             * The unread offsets that the key index has returned, which are the only possible matches; null if the
+             * whole range is scanned.
+             */
             private @Nullable NavigableSet<Long> hits;
 
             Reading(Piece piece) {
@@ -349,7 +361,7 @@ public final class LogSearch {
                 });
             }
 
-            /** Reads until the piece is complete or too large. */
+            /** Reads until the offset range is complete, or turns out to be too large. */
             private Future<Void> read(long held) {
                 if (hits != null) {
                     hits.headSet(at.offset()).clear();
@@ -369,7 +381,10 @@ public final class LogSearch {
                         .compose(taken -> read(held));
             }
 
-            /** Whether a shorter piece would be faster. The newest records are at a piece's end, which may be far away. */
+            /**
+             * Returns true if the offset range is so large that a shorter one should be read instead. A search for the
+             * newest records must otherwise scan all of it before it gets to them.
+             */
             private boolean isTooLong() {
                 if (seenRecords == 0 || piece.until() - piece.from() == 1) {
                     return false;
@@ -378,7 +393,10 @@ public final class LogSearch {
                 return seenBytes * whole > MOST_PIECE_BYTES || foundBytes * whole > mostFoundBytes;
             }
 
-            /** Returns the size of a read for the first hit and those close behind it. A read of one byte returns one batch. */
+            /**
+             * Returns the size of a read that covers the next offset from the key index and those close after it. A
+             * read of one byte returns one batch.
+             */
             private int bytesFor(NavigableSet<Long> left) {
                 long last = left.first();
                 for (long hit : left) {
@@ -390,7 +408,7 @@ public final class LogSearch {
                 return last == left.first() ? 1 : bytesTo(last + 1);
             }
 
-            /** Estimates the bytes left in the piece from the records seen so far. */
+            /** Estimates the bytes up to offset {@code until}, from the average size of the records so far. */
             private int bytesTo(long until) {
                 long expected = records == 0 ? 0 : (until - at.offset()) * recordBytes / records;
                 return Math.clamp(expected + expected / 8, LEAST_READ_BYTES, MOST_READ_BYTES);
@@ -398,7 +416,7 @@ public final class LogSearch {
 
             private Future<Void> take(Read.Result result, long held) {
                 if (result.error() == Errors.OFFSET_OUT_OF_RANGE && result.logStartOffset() > at.offset()) {
-                    at = Position.at(result.logStartOffset()); // deleted meanwhile
+                    at = Position.at(result.logStartOffset()); // the records were deleted meanwhile
                     return Future.succeededFuture();
                 }
                 if (result.error() != Errors.NONE) {
@@ -427,7 +445,7 @@ public final class LogSearch {
                 foundBytes += seen.foundBytes();
                 oldestMs = oldestMs == Range.UNKNOWN ? seen.firstMs() : oldestMs;
                 newestMs = seen.lastMs() == Range.UNKNOWN ? newestMs : seen.lastMs();
-                // If the scan made no progress, the piece has no further records.
+                // If the scan made no progress, the range has no further records.
                 at = seen.next().offset() > at.offset() ? seen.next() : Position.at(piece.until());
                 return null;
             }

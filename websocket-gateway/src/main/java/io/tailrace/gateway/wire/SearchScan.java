@@ -26,16 +26,19 @@ public final class SearchScan {
 
     private final View view;
 
-    /** The tests that also hold for values that the client decodes; null if it decodes none. */
+    /**
+     * The part of the filter that applies to values that the client decodes itself, which has no field tests; null if
+     * the client decodes none.
+     */
     private final @Nullable View undecoded;
 
     private final @Nullable TextTest text;
     private final int preview;
 
-    /** Whether matches come in the form of the view, each as a chunk of its own; else as JSON. */
+    /** Whether each match is encoded as a chunk for a subscriber; otherwise it is encoded as a JSON object. */
     private final boolean chunks;
 
-    /** For a subscriber: finds what the view shows, and encodes it as the view says. */
+    /** Creates a scan for a subscriber, with that subscriber's filter and encoding. */
     public SearchScan(View view) {
         this.view = view;
         this.undecoded = null;
@@ -45,9 +48,10 @@ public final class SearchScan {
     }
 
     /**
-     * @param text anywhere in a record, or an expression between slashes; null for all
-     * @param preview longer keys and values come as so many of their first bytes
-     * @param binary whether values that are not text match without a test of the text and of JSON fields
+     * @param text a text to find anywhere in a record, or a regular expression between slashes; null to match all
+     * @param preview longer keys and values are cut to this many bytes
+     * @param binary whether values that are not text skip the text and field tests, so that the client can decode and
+     *     test them
      */
     public SearchScan(Filter filter, @Nullable String text, int preview, boolean binary) {
         this(filter, text, preview, binary, null);
@@ -109,7 +113,11 @@ public final class SearchScan {
         return decoded != null && (test.isIn(view.valueToTest(record)) || test.isIn(decoded.keyJson()));
     }
 
-    /** A value that is cut cannot be decoded. It is sent all the same if only decoding could find its fields, so that the client can count it. */
+    /**
+     * Returns true if a binary value is passed to the client untested. A value that the preview would cut cannot be
+     * decoded there. It is still sent if the filter tests fields, so that the client can count the records that it
+     * could not test.
+     */
     private boolean isDecodedByClient(@Nullable ByteBuffer value) {
         return value != null
                 && (value.remaining() <= preview || !view.filter().fields().isEmpty())
