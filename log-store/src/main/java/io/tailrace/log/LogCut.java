@@ -36,7 +36,7 @@ record LogCut(LogState state, Staging staging) {
         loaded.segments().restartAt(offset);
         loaded.epochs().clear();
         state.startAt(offset);
-        state.files().removeSnapshots(any -> true); // they describe a history that no longer applies
+        state.files().removeSnapshots(any -> true); // the snapshots describe a history that no longer applies
         cut(loaded, offset);
         state.syncs().syncedTo(offset); // no data below this offset can be lost
     }

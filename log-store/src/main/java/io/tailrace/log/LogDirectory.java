@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class LogDirectory {
 
-    /** The interval between free-space queries. A shard cannot fill the default reserve of 64 MiB in less time. */
+    /**
+     * The interval between free-space queries. It is short enough that a shard cannot fill the default reserve of 64
+     * MiB in between.
+     */
     private static final long SPACE_CHECK_MS = 50;
 
     private final Disk disk;
@@ -52,8 +55,8 @@ final class LogDirectory {
     }
 
     /**
-     * Records whether the last sync of several files took one call. A single false is only a probe of the alternative,
-     * and changes nothing.
+     * Records whether the last sync of several files took a single call. The directory stops counting as such only
+     * after two falses in a row, because one may be a routine timing comparison.
      */
     void syncsTogether(boolean together) {
         syncsTogether = together || lastSyncedTogether;
@@ -65,7 +68,7 @@ final class LogDirectory {
         return journal.policy().takes(logBytes, turnBytes, logs, syncsTogether);
     }
 
-    /** Turns the journals of earlier starts into spares once no partition needs them. */
+    /** Turns the journal files of earlier starts into spares for reuse, once no partition needs them. */
     void setAsideOldJournals() {
         attempt(oldJournals::setAside);
     }

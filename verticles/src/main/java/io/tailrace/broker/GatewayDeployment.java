@@ -87,7 +87,7 @@ final class GatewayDeployment {
     record Peers(LogShards logs, KafkaApis apis, SchemaRegistry registry) {}
 
     /**
-     * How visitors come in.
+     * The access control and TLS settings of the gateway's HTTP port.
      *
      * @param tls absent if the port does not encrypt
      */

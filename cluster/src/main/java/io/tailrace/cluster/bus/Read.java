@@ -85,7 +85,7 @@ public record Read(
          */
         public static final int HELD_BACK = -1;
 
-        /** For a replica that has synced its whole log. */
+        /** Creates the part of a follower that has synced its whole log. */
         public Part(
                 PartitionKey partition,
                 long fetchOffset,
@@ -133,10 +133,11 @@ public record Read(
     }
 
     /**
-     * @param records the receiver of the reply must release them once, sent or not; {@link LogSlices#EMPTY} if there are none
+     * @param records the receiver of the reply must release them once, sent or not; {@link LogSlices#EMPTY} if there
+     *     are none
      * @param highWatermark or -1 with an error
      * @param aborted sorted by first offset; null unless read committed
-     * @param diverging where the reader's log leaves the leader's; null if it does not
+     * @param diverging the epoch and offset at which the reader's log diverges from the leader's; null if it does not
      */
     public record Result(
             Errors error,

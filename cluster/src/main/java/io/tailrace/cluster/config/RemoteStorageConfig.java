@@ -49,7 +49,7 @@ public record RemoteStorageConfig(
                 Boolean.parseBoolean(text.apply(TopicConfig.REMOTE_LOG_COPY_DISABLE_CONFIG)));
     }
 
-    /** Negative values mean no limit. */
+    /** Returns the stricter of two limits. A negative value means no limit. */
     private static long lowerLimit(long one, long other) {
         return one < 0 || other < 0 ? Math.max(one, other) : Math.min(one, other);
     }

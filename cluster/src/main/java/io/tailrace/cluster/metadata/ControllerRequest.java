@@ -213,7 +213,7 @@ public sealed interface ControllerRequest {
             Optional<NodeLoad> load)
             implements ControllerRequest {
 
-        /** Without a report of the node's load. */
+        /** Creates a heartbeat without a report of the node's load. */
         public BrokerHeartbeat(
                 int nodeId,
                 long brokerEpoch,
@@ -257,7 +257,7 @@ public sealed interface ControllerRequest {
             late = List.copyOf(late);
         }
 
-        /** Without late replicas. */
+        /** Creates a change without late replicas. */
         public IsrChange(Uuid topicId, int partition, int leaderEpoch, int partitionEpoch, List<IsrMember> isr) {
             this(topicId, partition, leaderEpoch, partitionEpoch, isr, List.of());
         }

@@ -61,7 +61,7 @@ public final class ImageBuilder {
     private Optional<Uuid> storeId;
     private PersistentMap<Uuid, Map<Integer, RemoteLog>> remoteLogs;
 
-    /** Copied on the first change. */
+    /** The ACLs of the next image. The previous image's set is copied on the first change. */
     private Set<Acl> acls;
 
     private ImageBuilder(ClusterImage base) {

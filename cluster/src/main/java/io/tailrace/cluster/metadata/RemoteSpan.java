@@ -15,7 +15,7 @@ import java.util.List;
  */
 public record RemoteSpan(
         int level, long startOffset, long endOffset, long bytes, long maxTimestampMs, ObjectRef object) {
-    /** Part of the store's format. */
+    /** The number of spans in a group. It is part of the store's format, and must not change. */
     public static final int FAN_OUT = 16;
 
     /**

@@ -37,7 +37,7 @@ public final class KeyIndex {
 
     public static final int NO_EPOCH = -1;
 
-    /** Fewer runs are not worth a merge. */
+    /** The minimum number of runs in a merge; fewer are not worth it. */
     private static final int MIN_MERGED_RUNS = 4;
 
     /** The buffer is written after this much of the log, however few keys it has, so that a restart rereads little. */
@@ -122,7 +122,10 @@ public final class KeyIndex {
         deleteDurably(disk.list(directory));
     }
 
-    /** A run of a truncated log must not come back after a crash, where newer runs would vouch for it. */
+    /**
+     * Deletes run files and syncs the directory. A run of a truncated log must not come back after a crash, because
+     * newer runs would make it look valid.
+     */
     private void deleteDurably(List<String> names) {
         if (!names.isEmpty()) {
             names.forEach(name -> disk.delete(directory.resolve(name)));

@@ -82,7 +82,9 @@ record Run(int version, long from, long until, int lastEpoch, long logBytes, int
                 .flip();
     }
 
-    /** The trailer's checksum covers this text. */
+    /**
+     * Returns the run's fields as text. The format must not change, because the trailer's checksum is computed from it.
+     */
     @Override
     public String toString() {
         String text = from + " " + until + " " + lastEpoch + " " + logBytes + " " + leaves + " " + blocks;

@@ -57,12 +57,17 @@ public final class ProducerStates {
     private final TreeMap<Long, Transaction> ongoing = new TreeMap<>();
     private final TreeMap<Long, Transaction> unreplicated = new TreeMap<>();
     private final Verifications verifications = new Verifications();
-    /** Above this size the log evicts producers itself, so that loading it needs bounded memory too. */
+    /**
+     * The number of producers above which this log evicts some by itself, so that loading it needs bounded memory too.
+     */
     private long evictAbove;
 
     private long endOffset;
 
-    /** An unknown producer with a greater id has never written here. */
+    /**
+     * The greatest producer id that may have been forgotten. An unknown producer with a greater id has never written to
+     * this log.
+     */
     private long forgottenUpTo = NOBODY;
 
     public ProducerStates(ProducerLimits limits) {
@@ -185,7 +190,8 @@ public final class ProducerStates {
     private ProducerState findOrAdd(long producerId) {
         if (producers.size() >= evictAbove && !knows(producerId)) {
             evict(new Eviction(evictableWritesMs(), producers.size() - limits.retainedProducers()));
-            // Open transactions may keep the size above the limit.
+            // Producers with open transactions cannot be evicted and may keep the size above the limit. Let it grow by
+            // a quarter before trying again.
             evictAbove = Math.max(limits.maxProducers(), producers.size() * 5L / 4) + 1;
         }
         return producers.computeIfAbsent(producerId, ProducerState::new);

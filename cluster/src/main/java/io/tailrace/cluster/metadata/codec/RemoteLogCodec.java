@@ -6,7 +6,10 @@ import io.tailrace.cluster.metadata.RemoteSpan;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The {@code remote log} and {@code spans} of {@link MetadataRecordCodec}'s grammar. Objects contain spans too. */
+/**
+ * Encodes remote logs and their spans for {@link MetadataRecordCodec} (the {@code remote log} and {@code spans} rules
+ * of its grammar). Objects in the store use the same encoding for spans.
+ */
 public final class RemoteLogCodec {
     private RemoteLogCodec() {}
 

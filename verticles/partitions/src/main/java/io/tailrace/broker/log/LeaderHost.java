@@ -214,7 +214,7 @@ final class LeaderHost {
         return new Append.Result(rejected.error(), -1, -1, logStartOffset, records, message);
     }
 
-    /** The handle by which the leader's machine refers to one part of an append request. Compared by identity. */
+    /** The handle by which the leader's state machine refers to one part of an append request. Compared by identity. */
     static final class Ticket {
 
         private final PendingAppend append;
@@ -247,8 +247,8 @@ final class LeaderHost {
         private int undecided;
 
         /**
-         * True if the last decision sends the reply. False while the parts are still dispatched, and after the
-         * deadline.
+         * True if the reply is sent as soon as the last part has its result. False while the parts are still being
+         * dispatched, and after the deadline.
          */
         private boolean waiting;
 

@@ -18,12 +18,15 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class OffsetLookups {
 
-    /** Followers that fetch before the leader knows of its election try again after 200 ms. */
+    /**
+     * How long after an election requests may wait. It allows for followers that fetched too early and retry after 200
+     * ms.
+     */
     private static final long AFTER_ELECTION_MS = 1_000;
 
     private static final long RETRY_MS = 20;
 
-    /** One request. */
+    /** A request that waits for its reply. */
     private final class Pending extends DeadlineWheel.Deadline {
         private final Call<?> call;
         private final ListOffsets request;

@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
  * so a repeated request finds its result. All futures succeed, on the shard's thread.
  */
 final class RemoteReads {
-    /** The wait of a consumer's fetch, which may have live partitions too; Kafka's {@code remote.fetch.max.wait.ms}. */
+    /**
+     * The longest time that a consumer's fetch waits for the store, because it may also have partitions with local
+     * records. Like Kafka's {@code remote.fetch.max.wait.ms}.
+     */
     private static final long FETCH_WAIT_MS = 500;
 
     private static final long MAX_WAIT_MS = 5_000;

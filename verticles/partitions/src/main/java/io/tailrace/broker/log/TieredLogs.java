@@ -15,13 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The shard's work for tiered partitions (docs/decisions/0058). The start of a {@link PartitionLog} is the local start,
- * and replication knows no other.
+ * The shard's work for tiered partitions (docs/decisions/0058). A {@link PartitionLog} knows only the start of its
+ * local records, and so does replication.
  */
 final class TieredLogs {
     private static final Logger LOG = LoggerFactory.getLogger(TieredLogs.class);
 
-    /** An object is made smaller until it has no more, because its readers keep them in memory. */
+    /**
+     * The most aborted transactions in one uploaded object, because readers keep them in memory. An object with more is
+     * made smaller.
+     */
     private static final int MAX_ABORTED = 4_096;
 
     private static final int MIN_OBJECT_BYTES = 256 << 10;

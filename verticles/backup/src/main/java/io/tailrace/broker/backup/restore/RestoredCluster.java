@@ -37,18 +37,25 @@ import org.apache.kafka.common.internals.Topic;
  */
 public final class RestoredCluster {
 
-    /** Leader epochs skip this many, because the old cluster may have had elections after the point. */
+    /**
+     * The amount added to each leader epoch, because the old cluster may have held elections after the restore point.
+     */
     private static final int EPOCH_GAP = 100_000;
 
-    /** Epochs and producer ids also grow with the time since then, so that two restores of one point share none. */
+    /**
+     * Leader epochs and producer ids are also raised by the time elapsed since this date, so that two restores of the
+     * same restore point do not share any.
+     */
     private static final long ORIGIN_MS = Instant.parse("2025-01-01T00:00:00Z").toEpochMilli();
 
     private static final long PRODUCER_IDS_PER_MS = 1_000;
 
-    /** Settings that describe the old cluster's moves. */
+    /**
+     * The broker settings that are not restored, because they describe the scaling state of the old cluster's nodes.
+     */
     private static final Set<String> DROPPED = Set.of(ScalingNodes.KEY, ScalingNodes.STATELESS);
 
-    /** Begins the names of the settings that describe the old cluster's backup. */
+    /** The prefix of the settings that configure the old cluster's backup. They are not restored. */
     private static final String BACKUP_SETTINGS = "backup.";
 
     private final ClusterImage old;
@@ -110,7 +117,10 @@ public final class RestoredCluster {
         };
     }
 
-    /** A topic that was being restored itself is incomplete. */
+    /**
+     * Returns true for topics that are not restored: the transaction state, and any topic that was itself still being
+     * restored and so is incomplete.
+     */
     private boolean isLeftOut(String topic) {
         return topic.equals(Topic.TRANSACTION_STATE_TOPIC_NAME)
                 || old.topic(topic)
