@@ -22,6 +22,24 @@ import java.util.List;
  */
 record CrashRecovery(LogState state, Staging staging, List<JournalEntry> entries) {
 
+    /** Queues the logs that found the disk full for another attempt, if their directory has space again. */
+    static void retryWhereSpaceIsFree(ShardState shard) {
+        for (PartitionLog log : List.copyOf(shard.awaitingSpace())) {
+            if (!log.awaitsSpace()) {
+                shard.awaitingSpace().remove(log);
+            } else if (log.logDir().hasRoom(AppendOrigin.COORDINATOR, shard.nowMs())) {
+                shard.awaitingSpace().remove(log);
+                log.state().retryRecovery();
+                shard.unrecovered().add(log);
+                try {
+                    log.state().files().restoreTopicId(log.topicId());
+                } catch (StorageException e) {
+                    log.state().fence(e);
+                }
+            }
+        }
+    }
+
     /** @param loaded the log, which was just loaded */
     void run(LoadedLog loaded) {
         long journaledEnd = replay(loaded);

@@ -66,6 +66,15 @@ final class LogFiles {
         }
     }
 
+    /** Writes the topic id again if a crash has torn its file. */
+    void restoreTopicId(Uuid topicId) {
+        if (DurableFile.read(disk, file(PartitionMetadata.FILE))
+                .flatMap(PartitionMetadata::decode)
+                .isEmpty()) {
+            create(topicId);
+        }
+    }
+
     /**
      * Like {@link #create}, but blocks until the directory and its topic id are durable. Use it when a checkpoint may
      * still list a deleted log of this name. After a crash, recovery would apply that entry to a half-created

@@ -330,6 +330,7 @@ final class LogState {
         try {
             left.run(found);
         } catch (StorageException e) {
+            recovery = left;
             fence(e); // even on a full disk, because acknowledged records may be missing
             throw e;
         }
@@ -472,7 +473,23 @@ final class LogState {
     void fence(StorageException cause) {
         if (fault == null) {
             fault = cause;
+            if (awaitsSpace()) {
+                shard.awaitingSpace().add(log);
+            }
         }
+    }
+
+    /** Returns true if the log is offline only because its crash recovery found the disk full. */
+    boolean awaitsSpace() {
+        return fault != null && fault.kind() == Kind.NO_SPACE && recovery != null && logDir.fault() == null;
+    }
+
+    /** Undoes a failed crash recovery, so that the next use of the log repeats it. */
+    void retryRecovery() {
+        log.staging().clear();
+        unload();
+        syncs.filesChanged(); // the failed attempt may have truncated a segment
+        fault = null;
     }
 
     /** Takes this log and its whole log directory offline, after a failed write. */

@@ -104,6 +104,11 @@ public final class PartitionLog {
         return state.fault() == null;
     }
 
+    /** Returns true if the log is offline until the disk has space for its crash recovery. */
+    public boolean awaitsSpace() {
+        return state.awaitsSpace();
+    }
+
     /** Returns true if the log is offline because synced data is damaged or missing. A replica can restore it. */
     public boolean isCorrupt() {
         StorageException cause = state.fault();

@@ -120,7 +120,8 @@ public final class ShardLog implements AutoCloseable {
      * Recovers the next log that has entries in an old journal. An idle shard should call this until it returns false.
      * Each call loads at most one log.
      *
-     * @param failed receives a log that cannot be recovered; only that log goes offline
+     * @param failed receives a log that cannot be recovered; only that log goes offline. If the disk was full,
+     *     {@link #tick} queues it again
      */
     public boolean recoverNext(Consumer<LogFailure> failed) {
         PartitionLog log = state.unrecovered().poll();
@@ -129,7 +130,9 @@ public final class ShardLog implements AutoCloseable {
         }
         StorageException fault = log == null ? null : log.fault();
         if (log != null && fault != null) {
-            log.logDir().journal().abandon(log);
+            if (!log.awaitsSpace()) {
+                log.logDir().journal().abandon(log);
+            }
             if (fault.kind() != Kind.NOT_FOUND) { // NOT_FOUND means that the log was deleted
                 failed.accept(new LogFailure(log.topicPartition(), fault));
             }
@@ -146,7 +149,7 @@ public final class ShardLog implements AutoCloseable {
      * Creates an empty log, or returns the existing one if it has the same topic id.
      *
      * @throws IllegalStateException if a log of another topic id exists; delete it first
-     * @throws StorageException if the directory cannot be written
+     * @throws StorageException if the directory cannot be written, or the log {@linkplain PartitionLog#awaitsSpace awaits space}
      */
     public PartitionLog create(TopicPartition partition, Uuid topicId, LogConfig config, long nowMs) {
         state.updateTime(nowMs);
@@ -157,6 +160,10 @@ public final class ShardLog implements AutoCloseable {
                         partition + " is here with topic id " + known.topicId() + ", not " + topicId);
             }
             known.updateConfig(config);
+            known.state().settle();
+            if (known.awaitsSpace()) {
+                throw new StorageException(Kind.NO_SPACE, "the disk has no space to recover " + partition);
+            }
             return known;
         }
         LogDirectory logDir = moves.logDirForNewLog(partition);
@@ -436,6 +443,7 @@ public final class ShardLog implements AutoCloseable {
     public void tick(long nowMs) {
         state.updateTime(nowMs);
         state.rooms().sweep();
+        CrashRecovery.retryWhereSpaceIsFree(state);
         logDirs.forEach(LogDirectory::setAsideOldJournals);
         if (nowMs >= checkpointAtMs) {
             checkpointAtMs = nowMs + state.config().checkpointIntervalMs();

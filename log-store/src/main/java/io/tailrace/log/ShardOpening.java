@@ -134,7 +134,7 @@ final class ShardOpening {
         try {
             log.state().files().removeDerived();
         } catch (StorageException e) {
-            log.state().fence(e);
+            log.state().fence(LogDirectory.offline(e)); // only the next start repeats this step
         }
     }
 
@@ -183,6 +183,9 @@ final class ShardOpening {
             }
         } catch (StorageException e) {
             log.state().fence(e);
+            if (log.topicId().equals(Uuid.ZERO_UUID)) {
+                log.state().forgetRecovery(); // only the next start sets such a log aside
+            }
         }
     }
 }

@@ -25,6 +25,7 @@ final class ShardState {
     private final Set<PartitionLog> unsynced = new LinkedHashSet<>();
     private final Set<PartitionLog> journaled = new LinkedHashSet<>();
     private final ArrayDeque<PartitionLog> unrecovered = new ArrayDeque<>();
+    private final Set<PartitionLog> awaitingSpace = new LinkedHashSet<>();
     private final Removals removals = new Removals();
     private final FileRooms rooms = new FileRooms();
     private final WriteBack writeBack = new WriteBack();
@@ -79,6 +80,11 @@ final class ShardState {
     /** Logs that have entries in an old journal and await crash recovery. */
     ArrayDeque<PartitionLog> unrecovered() {
         return unrecovered;
+    }
+
+    /** Logs whose crash recovery has failed on a full disk. */
+    Set<PartitionLog> awaitingSpace() {
+        return awaitingSpace;
     }
 
     /** Logs that are loaded. */

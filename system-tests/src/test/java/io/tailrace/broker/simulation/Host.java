@@ -103,22 +103,6 @@ final class Host {
         cluster.scheduler.afterMs(RESTART_DELAY_MS, this::start);
     }
 
-    /** A log whose crash recovery has failed on a full disk stays offline, until the operator restarts its node. */
-    void restartWhenDiskHasRoom() {
-        SimNode affected = node;
-        cluster.scheduler.afterMs(RESTART_DELAY_MS, () -> {
-            if (!affected.process().isAlive() || affected.isStopping()) {
-                return;
-            }
-            if (disk.content().usableBytes(LOG_DIRECTORY) < Long.MAX_VALUE) {
-                restartWhenDiskHasRoom();
-            } else {
-                cluster.count("restarts for offline logs");
-                stop().onSuccess(stopped -> start());
-            }
-        });
-    }
-
     /** Stops the node as SIGTERM does. */
     Future<Void> stop() {
         return isUp() ? node.stop() : Future.succeededFuture();

@@ -3,13 +3,13 @@ package io.tailrace.broker.simulation;
 
 import io.tailrace.broker.simulation.platform.SimProcess;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.log.LogFailure;
 import io.tailrace.log.PartitionLog;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -83,10 +83,6 @@ final class Oracle {
         return cluster.scheduler.currentProcess();
     }
 
-    Optional<Host> callingHost() {
-        return Optional.ofNullable(caller()).flatMap(process -> cluster.host(process.host()));
-    }
-
     /** Records the state of a log of the calling node. */
     void observe(PartitionLog log) {
         if (caller() != null) {
@@ -100,6 +96,10 @@ final class Oracle {
 
     void onDamage(Host host) {
         damagedHosts.add(host.id());
+    }
+
+    void onFailedRecovery(LogFailure failure) {
+        cluster.count("failed recoveries: " + failure.cause().kind());
     }
 
     void onCleanShutdown() {

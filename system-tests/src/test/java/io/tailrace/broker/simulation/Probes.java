@@ -8,7 +8,6 @@ import io.tailrace.log.LogConfig;
 import io.tailrace.log.LogFailure;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.ShardLog;
-import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.journal.JournalPolicy;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -75,11 +74,7 @@ public final class Probes {
 
     @Replaces(value = ShardLog.class, in = "Housekeeping")
     public static boolean recoverNext(ShardLog shard, Consumer<LogFailure> onFailure) {
-        return shard.recoverNext(onFailure.andThen(failure -> {
-            if (failure.cause().kind() == StorageException.Kind.NO_SPACE) {
-                oracle.callingHost().ifPresent(Host::restartWhenDiskHasRoom);
-            }
-        }));
+        return shard.recoverNext(onFailure.andThen(oracle::onFailedRecovery));
     }
 
     @Replaces(value = CleanShutdown.class, in = "NodeMetadata")

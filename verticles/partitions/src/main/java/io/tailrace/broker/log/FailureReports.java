@@ -52,7 +52,8 @@ final class FailureReports {
         for (PartitionLog log : partitions.shardLog().partitions()) {
             if (!log.isOnline()) { // keep this loop cheap: there may be tens of thousands of logs
                 HostedPartition hosted = partitions.hosted(Housekeeping.key(log));
-                add(failed, Housekeeping.key(log), false, hosted != null && hosted.isCorrupt(), partitions);
+                // The last replica keeps leading while it waits for space, because nothing would elect it again.
+                add(failed, Housekeeping.key(log), log.awaitsSpace(), hosted != null && hosted.isCorrupt(), partitions);
             }
         }
         for (HostedPartition hosted : partitions.all()) {

@@ -14,6 +14,9 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
 import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.Set;
+import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +40,9 @@ final class Housekeeping {
     private final WorkerExecutor removalThread;
 
     private final ArrayDeque<PartitionKey> round = new ArrayDeque<>();
+    /** The logs whose lack of space was reported. Their retries fail silently. */
+    private final Set<TopicPartition> awaitingSpace = new HashSet<>();
+
     private final StateMemory producerMemory;
     private long reportedProducers;
     private long reportedEvictions;
@@ -214,7 +220,11 @@ final class Housekeeping {
 
     private void unrecoverable(LogFailure failure) {
         onLogLost.run();
-        LOG.error("log {} is offline: it cannot be recovered", failure.partition(), failure.cause());
+        if (failure.cause().kind() != StorageException.Kind.NO_SPACE) {
+            LOG.error("log {} is offline: it cannot be recovered", failure.partition(), failure.cause());
+        } else if (awaitingSpace.add(failure.partition())) {
+            LOG.error("log {} is offline until the disk has space to recover it", failure.partition(), failure.cause());
+        }
     }
 
     static PartitionKey key(PartitionLog log) {

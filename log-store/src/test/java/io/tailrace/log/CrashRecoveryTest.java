@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.log.disk.SimDisk;
+import io.tailrace.log.disk.StorageException;
+import io.tailrace.log.journal.JournalPolicy;
+import io.tailrace.log.producer.ProducerLimits;
+import io.tailrace.log.segment.FileRoom;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.Test;
+
+/** A crash recovery that finds the disk full is repeated when there is space. */
+class CrashRecoveryTest {
+
+    private static final Path DIRECTORY = Path.of("/data");
+    private static final TopicPartition PARTITION = new TopicPartition("t", 0);
+    private static final Uuid TOPIC_ID = new Uuid(1, 1);
+    private static final int RECORDS = 30;
+
+    private final List<LogFailure> failures = new ArrayList<>();
+    private SimDisk disk;
+    private ShardLog shard;
+    private long nowMs;
+
+    @Test
+    void aLogOpensWithAllRecordsWhenTheDiskHasSpaceAgain() {
+        int postponed = 0;
+        for (int seed = 0; seed < 100; seed++) {
+            Random random = new Random(seed);
+            crashWithFullDisk(random);
+            if (!log().awaitsSpace()) {
+                continue; // the segments have survived the crash
+            }
+            postponed++;
+            assertThatThrownBy(this::create)
+                    .isInstanceOf(StorageException.class)
+                    .hasMessageContaining("no space");
+
+            for (int attempt = 0; attempt < 100 && log().awaitsSpace(); attempt++) {
+                assertThat(log().isOnline()).isFalse();
+                assertThat(journals()).isNotEmpty();
+                disk.capacityBytes(disk.usedBytes() + random.nextInt(4_000));
+                recover();
+            }
+
+            assertHasAllRecords(seed, RECORDS);
+            disk.capacityBytes(Long.MAX_VALUE);
+            write(RECORDS);
+            Logs.sync(shard, shard.backgroundTicket());
+            assertThat(journals()).as("the old journal is released").isEmpty();
+            crash(random);
+            assertHasAllRecords(seed, RECORDS + 1);
+        }
+        assertThat(postponed).isGreaterThan(20);
+        assertThat(failures).isNotEmpty().allMatch(it -> it.cause().kind() == StorageException.Kind.NO_SPACE);
+    }
+
+    @Test
+    void aLogThatAwaitsSpaceSurvivesAnotherCrashAndCanBeDeleted() {
+        for (int seed = 0; seed < 20; seed++) {
+            Random random = new Random(seed);
+            crashWithFullDisk(random);
+            Logs.commit(shard);
+            crash(random);
+            assertHasAllRecords(seed, RECORDS);
+
+            crashWithFullDisk(random);
+            shard.delete(PARTITION);
+            disk.capacityBytes(Long.MAX_VALUE);
+            recover();
+            assertThat(shard.partitions()).isEmpty();
+            assertThat(journals()).isEmpty();
+        }
+    }
+
+    private void crashWithFullDisk(Random random) {
+        disk = new SimDisk();
+        open();
+        create();
+        write(0);
+        Logs.sync(shard, shard.backgroundTicket()); // creates the journal, which takes the other records
+        IntStream.range(1, RECORDS).forEach(this::write);
+        crash(random);
+        disk.capacityBytes(disk.usedBytes());
+        recover();
+    }
+
+    private void crash(Random random) {
+        disk = disk.afterCrash(random);
+        open();
+    }
+
+    private void open() {
+        var config = new ShardLogConfig(
+                0, 8, 9, 0, 60_000, ProducerLimits.DEFAULT, new JournalPolicy(16_000, 500, 900, 2), FileRoom.DEFAULT);
+        shard = ShardLog.open(
+                LogDirectories.open(disk, List.of(DIRECTORY)), config, partition -> true, LogConfig.DEFAULT, nowMs);
+    }
+
+    private void recover() {
+        shard.tick(nowMs += 1_000);
+        shard.recoverNext(failures::add);
+    }
+
+    private PartitionLog create() {
+        return shard.create(PARTITION, TOPIC_ID, LogConfig.DEFAULT, nowMs);
+    }
+
+    private PartitionLog log() {
+        return shard.partition(PARTITION).orElseThrow();
+    }
+
+    private void write(int number) {
+        assertThat(Logs.append(log(), Batches.of(1, value(number)))).isInstanceOf(AppendResult.Appended.class);
+        Logs.commit(shard);
+    }
+
+    private static String value(int number) {
+        return number + "v".repeat(50);
+    }
+
+    private void assertHasAllRecords(int seed, int count) {
+        assertThat(create().durableEndOffset()).as("seed " + seed).isEqualTo(count);
+        assertThat(Logs.values(log(), 0, count, 1 << 20))
+                .zipSatisfy(IntStream.range(0, count).boxed().toList(), (read, number) -> assertThat(read)
+                        .startsWith(value(number)));
+    }
+
+    private List<String> journals() {
+        return disk.list(DIRECTORY).stream()
+                .filter(name -> name.endsWith(".journal"))
+                .toList();
+    }
+}
