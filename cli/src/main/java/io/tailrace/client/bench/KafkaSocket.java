@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.bench;
 
+import io.tailrace.client.internal.net.KafkaFrames;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -12,14 +13,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.FindCoordinatorRequest;
 import org.apache.kafka.common.requests.FindCoordinatorResponse;
 import org.apache.kafka.common.requests.RequestHeader;
-import org.apache.kafka.common.requests.ResponseHeader;
 
 /**
  * A blocking connection that sends raw requests and reads their responses in order. Many of these use little CPU,
@@ -46,9 +45,13 @@ final class KafkaSocket implements AutoCloseable {
 
     void send(AbstractRequest request) throws IOException {
         RequestHeader header = new RequestHeader(request.apiKey(), request.version(), "bench", correlationId++);
-        ByteBuffer body = request.serializeWithHeader(header);
-        ByteBuffer frame = ByteBuffer.allocate(4 + body.remaining()).putInt(body.remaining());
-        socket.getOutputStream().write(frame.put(body).array());
+        socket.getOutputStream()
+                .write(KafkaFrames.encodeToArray(
+                        request.data(),
+                        request.version(),
+                        header.headerVersion(),
+                        header.correlationId(),
+                        header.clientId()));
         waiting.add(header);
     }
 
@@ -57,10 +60,7 @@ final class KafkaSocket implements AutoCloseable {
         RequestHeader header = waiting.remove();
         byte[] frame = new byte[in.readInt()];
         in.readFully(frame);
-        ByteBuffer buffer = ByteBuffer.wrap(frame);
-        ResponseHeader.parse(buffer, header.apiKey().responseHeaderVersion(header.apiVersion()));
-        return kind.cast(
-                AbstractResponse.parseResponse(header.apiKey(), new ByteBufferAccessor(buffer), header.apiVersion()));
+        return kind.cast(AbstractResponse.parseResponse(ByteBuffer.wrap(frame), header));
     }
 
     <R extends AbstractResponse> R ask(AbstractRequest request, Class<R> kind) throws IOException {

@@ -2,6 +2,7 @@
 package io.tailrace.client.cli.wire;
 
 import io.tailrace.client.ClientSecurity.Login;
+import io.tailrace.client.internal.net.KafkaFrames;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -19,11 +20,7 @@ import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
-import org.apache.kafka.common.message.RequestHeaderData;
-import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
-import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.jspecify.annotations.Nullable;
 
 /** A blocking connection to a broker, with one request in flight. */
@@ -170,18 +167,7 @@ final class Link implements AutoCloseable {
 
     private void send(ApiMessage request, short version) throws IOException {
         short headerVersion = RequestVersions.header(request.apiKey(), version);
-        RequestHeaderData header = new RequestHeaderData()
-                .setRequestApiKey(request.apiKey())
-                .setRequestApiVersion(version)
-                .setCorrelationId(++correlationId)
-                .setClientId("tailrace-cli");
-        ObjectSerializationCache cache = new ObjectSerializationCache();
-        int size = header.size(cache, headerVersion) + request.size(cache, version);
-        ByteBuffer bytes = ByteBuffer.allocate(Integer.BYTES + size).putInt(size);
-        ByteBufferAccessor writer = new ByteBufferAccessor(bytes);
-        header.write(writer, cache, headerVersion);
-        request.write(writer, cache, version);
-        out.write(bytes.array(), 0, bytes.position());
+        out.write(KafkaFrames.encodeToArray(request, version, headerVersion, ++correlationId, "tailrace-cli"));
         out.flush();
     }
 
@@ -199,11 +185,8 @@ final class Link implements AutoCloseable {
         }
         byte[] bytes = new byte[size];
         in.readFully(bytes);
-        ByteBufferAccessor reader = new ByteBufferAccessor(ByteBuffer.wrap(bytes));
         short headerVersion = api == 18 ? 0 : (short) (RequestVersions.header(api, version) - 1);
-        new ResponseHeaderData().read(reader, headerVersion);
-        answer.read(reader, version);
-        return answer;
+        return KafkaFrames.decode(ByteBuffer.wrap(bytes), version, headerVersion, answer);
     }
 
     @Override

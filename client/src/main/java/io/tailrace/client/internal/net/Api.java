@@ -36,8 +36,6 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
-import org.apache.kafka.common.message.RequestHeaderData;
-import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
@@ -46,9 +44,6 @@ import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
-import org.apache.kafka.common.protocol.MessageSizeAccumulator;
-import org.apache.kafka.common.protocol.ObjectSerializationCache;
 
 /** The Kafka APIs that this client uses, and the encoding of their requests and responses. Pure. */
 public enum Api {
@@ -159,29 +154,11 @@ public enum Api {
      * Encodes a request with its length prefix. The buffers share the request's record batches instead of copying them.
      */
     ByteBuffer[] write(ApiMessage request, short version, int number, String clientId) {
-        RequestHeaderData header = new RequestHeaderData()
-                .setRequestApiKey(key)
-                .setRequestApiVersion(version)
-                .setCorrelationId(number)
-                .setClientId(clientId);
-        short headerVersion = requestHeaderVersion(version);
-        ObjectSerializationCache cache = new ObjectSerializationCache();
-        MessageSizeAccumulator size = new MessageSizeAccumulator();
-        header.addSize(size, cache, headerVersion);
-        request.addSize(size, cache, version);
-        RequestWriter out = new RequestWriter(ByteBuffer.allocate(Integer.BYTES + size.sizeExcludingZeroCopy()));
-        out.writeInt(size.totalSize());
-        header.write(out, cache, headerVersion);
-        request.write(out, cache, version);
-        return out.all();
+        return KafkaFrames.encode(request, version, requestHeaderVersion(version), number, clientId);
     }
 
     /** Decodes a response without its length prefix. The result may keep a reference to the bytes. */
     ApiMessage read(ByteBuffer bytes, short version) {
-        ByteBufferAccessor in = new ByteBufferAccessor(bytes);
-        new ResponseHeaderData().read(in, responseHeaderVersion(version));
-        ApiMessage read = response.get();
-        read.read(in, version);
-        return read;
+        return KafkaFrames.decode(bytes, version, responseHeaderVersion(version), response.get());
     }
 }
