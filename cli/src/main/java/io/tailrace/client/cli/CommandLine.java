@@ -161,12 +161,7 @@ public record CommandLine(
             throw unknown(subject);
         }
         Parser.Parsed parsed = new Parser(verbs, Server.OPTIONS).parse(typed);
-        if (parsed.options().containsKey("--help")) {
-            out.print(Help.of(parsed.verb(), verbs, Server.OPTIONS));
-            return OptionalInt.of(0);
-        }
-        if (parsed.options().containsKey("--version")) {
-            out.println(version(typed));
+        if (Help.printIfAsked(parsed, verbs, Server.OPTIONS, () -> version(typed), out)) {
             return OptionalInt.of(0);
         }
         TypedCommand call =

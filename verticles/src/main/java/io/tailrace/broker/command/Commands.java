@@ -65,12 +65,7 @@ public final class Commands {
             subject = Parser.words(all, COMMON).getFirst();
             List<Verb> verbs = verbs(subject);
             Parser.Parsed parsed = Parser.withoutAliases(verbs, COMMON).parse(all);
-            if (parsed.options().containsKey("--help")) {
-                out.print(Help.of(parsed.verb(), verbs, COMMON));
-                return 0;
-            }
-            if (parsed.options().containsKey("--version")) {
-                out.println(ClientCommands.version());
+            if (Help.printIfAsked(parsed, verbs, COMMON, ClientCommands::version, out)) {
                 return 0;
             }
             return parsed.verb()

@@ -51,7 +51,7 @@ public final class KafkaMBeans extends VerticleBase {
             NodeMetrics metrics) {
         this.bus = bus;
         this.metadata = metadata;
-        this.replicas = new ReplicaBeans(nodeId, metadata::image, () -> ReplicaBeans.defaultMinInSync(settings));
+        this.replicas = new ReplicaBeans(nodeId, metadata::image, () -> MinInSyncRule.of(settings));
         this.logs = new LogBeans(nodeId, replicas);
         this.requests = new RequestBeans(metrics.registry(), SAMPLES_PER_MINUTE);
     }

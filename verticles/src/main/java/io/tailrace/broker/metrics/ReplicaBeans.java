@@ -10,10 +10,8 @@ import io.tailrace.cluster.metadata.TopicImage;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.BiPredicate;
-import java.util.function.Function;
-import java.util.function.IntSupplier;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
@@ -36,16 +34,16 @@ final class ReplicaBeans {
 
     private final int nodeId;
     private final Supplier<ClusterImage> images;
-    private final IntSupplier defaultMinInSync;
+    private final Supplier<MinInSyncRule> minInSync;
     private final MovingRate shrinks = new MovingRate("shrinks");
     private final MovingRate expands = new MovingRate("expands");
     private final MovingRate uncleanElections = new MovingRate("elections");
     private ClusterImage seen;
 
-    ReplicaBeans(int nodeId, Supplier<ClusterImage> images, IntSupplier defaultMinInSync) {
+    ReplicaBeans(int nodeId, Supplier<ClusterImage> images, Supplier<MinInSyncRule> minInSync) {
         this.nodeId = nodeId;
         this.images = images;
-        this.defaultMinInSync = defaultMinInSync;
+        this.minInSync = minInSync;
         this.seen = images.get();
     }
 
@@ -56,11 +54,8 @@ final class ReplicaBeans {
                 REPLICAS + "PartitionCount", count((topic, it) -> it.replicas().contains(nodeId)));
         beans.put(REPLICAS + "LeaderCount", count((topic, it) -> leads(it)));
         beans.put(REPLICAS + "UnderReplicatedPartitions", count((topic, it) -> isUnderReplicated(it)));
-        beans.put(
-                REPLICAS + "UnderMinIsrPartitionCount",
-                count((topic, it) -> leads(it) && spareReplicas(topic, it) < 0));
-        beans.put(
-                REPLICAS + "AtMinIsrPartitionCount", count((topic, it) -> leads(it) && spareReplicas(topic, it) == 0));
+        beans.put(REPLICAS + "UnderMinIsrPartitionCount", countBySpareReplicas(spare -> spare < 0));
+        beans.put(REPLICAS + "AtMinIsrPartitionCount", countBySpareReplicas(spare -> spare == 0));
         beans.put(
                 REPLICAS + "ReassigningPartitions",
                 count((topic, it) -> leads(it)
@@ -91,10 +86,11 @@ final class ReplicaBeans {
     /** Returns the values of {@code kafka.cluster:type=Partition}, by name. */
     Map<String, Integer> of(TopicImage topic, PartitionImage partition) {
         boolean leads = leads(partition);
+        int spare = minInSync.get().spareReplicas(topic, partition);
         return Map.of(
                 "UnderReplicated", isUnderReplicated(partition) ? 1 : 0,
-                "UnderMinIsr", leads && spareReplicas(topic, partition) < 0 ? 1 : 0,
-                "AtMinIsr", leads && spareReplicas(topic, partition) == 0 ? 1 : 0,
+                "UnderMinIsr", leads && spare < 0 ? 1 : 0,
+                "AtMinIsr", leads && spare == 0 ? 1 : 0,
                 "InSyncReplicasCount", leads ? partition.isr().size() : 0,
                 "ReplicasCount", leads ? partition.replicas().size() : 0);
     }
@@ -153,22 +149,14 @@ final class ReplicaBeans {
                                 - partition.addingReplicas().size();
     }
 
-    static int defaultMinInSync(Function<String, Optional<String>> settings) {
-        return settings.apply("min.insync.replicas")
-                .map(String::strip)
-                .map(Integer::parseInt)
-                .orElse(1);
-    }
-
-    private int spareReplicas(TopicImage topic, PartitionImage partition) {
-        return spareReplicas(topic, partition, defaultMinInSync);
-    }
-
-    /** Returns the number of in-sync replicas beyond the minimum, which is negative below it. */
-    static int spareReplicas(TopicImage topic, PartitionImage partition, IntSupplier defaultMinInSync) {
-        String own = topic.configs().get("min.insync.replicas");
-        return partition.isr().size()
-                - partition.leastInSync(own == null ? defaultMinInSync.getAsInt() : Integer.parseInt(own.strip()));
+    /** Counts the partitions that this node leads, by their number of in-sync replicas beyond the minimum. */
+    private Attributes countBySpareReplicas(IntPredicate matches) {
+        return () -> {
+            MinInSyncRule rule = minInSync.get();
+            return Map.of(
+                    "Value",
+                    count(images.get(), (topic, it) -> leads(it) && matches.test(rule.spareReplicas(topic, it))));
+        };
     }
 
     private int state() {

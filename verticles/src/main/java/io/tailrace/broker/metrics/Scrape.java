@@ -62,7 +62,7 @@ public final class Scrape {
      * @param settings returns the current value of a key of this node
      */
     public void watchAvailability(Function<String, Optional<String>> settings, LongSupplier controllerSilenceMs) {
-        state.registerUnderMinIsr(registry, () -> ReplicaBeans.defaultMinInSync(settings));
+        state.registerUnderMinIsr(registry, () -> MinInSyncRule.of(settings));
         Gauge.builder("tailrace.controller.silence.seconds", () -> controllerSilenceMs.getAsLong() / 1e3)
                 .description("Age of this node's last heartbeat that a controller accepted")
                 .register(registry);

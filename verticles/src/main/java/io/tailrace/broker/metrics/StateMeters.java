@@ -17,7 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
@@ -107,12 +107,16 @@ final class StateMeters {
                 .register(registry);
     }
 
-    void registerUnderMinIsr(MeterRegistry registry, IntSupplier defaultMinInSync) {
-        cluster(
-                registry,
-                "tailrace.cluster.partitions.under.min.isr",
-                "Partitions with fewer in-sync replicas than min.insync.replicas",
-                topic -> count(topic, partition -> ReplicaBeans.spareReplicas(topic, partition, defaultMinInSync) < 0));
+    void registerUnderMinIsr(MeterRegistry registry, Supplier<MinInSyncRule> minInSync) {
+        Gauge.builder("tailrace.cluster.partitions.under.min.isr", () -> countUnderMinIsr(minInSync.get()))
+                .description("Partitions with fewer in-sync replicas than min.insync.replicas")
+                .register(registry);
+    }
+
+    private long countUnderMinIsr(MinInSyncRule rule) {
+        return metadata.image().topics().values().stream()
+                .mapToLong(topic -> count(topic, partition -> rule.spareReplicas(topic, partition) < 0))
+                .sum();
     }
 
     static void register(MeterRegistry registry, StateMemory memory) {

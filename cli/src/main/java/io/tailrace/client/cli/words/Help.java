@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.cli.words;
 
+import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 
 /** Formats help texts. */
 public final class Help {
@@ -84,5 +86,19 @@ public final class Help {
             column += word.length();
         }
         return wrapped.toString();
+    }
+
+    /** Prints the help or the version if the command asks for one. Returns true if so; the command must then not run. */
+    public static boolean printIfAsked(
+            Parser.Parsed parsed, List<Verb> verbs, List<Option> common, Supplier<String> version, PrintStream out) {
+        if (parsed.options().containsKey("--help")) {
+            out.print(of(parsed.verb(), verbs, common));
+            return true;
+        }
+        if (parsed.options().containsKey("--version")) {
+            out.println(version.get());
+            return true;
+        }
+        return false;
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.internal.admin;
 
+import static io.tailrace.client.internal.admin.RequestRetries.refusal;
+
 import io.tailrace.client.Start;
 import io.tailrace.client.internal.consume.OffsetLookup;
 import io.tailrace.client.internal.net.Brokers;
@@ -11,11 +13,13 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
@@ -42,6 +46,7 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterC
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.jspecify.annotations.Nullable;
 
 /** Sends the admin requests for topics, settings and nodes. It runs only on the client's context. */
 public final class TopicRequests {
@@ -109,12 +114,11 @@ public final class TopicRequests {
         CreateTopicsRequestData request = new CreateTopicsRequestData().setTimeoutMs(TIMEOUT_MS);
         request.topics().add(topic);
         return requests.<CreateTopicsResponseData>ask(
-                        brokers::controller, request, CREATE_VERSION, response -> response.topics().stream()
-                                .map(it ->
-                                        Optional.ofNullable(RequestRetries.refusal(it.errorCode(), it.errorMessage())))
-                                .flatMap(Optional::stream)
-                                .findFirst()
-                                .orElse(null))
+                        brokers::controller,
+                        request,
+                        CREATE_VERSION,
+                        response -> firstError(
+                                response.topics().stream(), it -> refusal(it.errorCode(), it.errorMessage())))
                 .mapEmpty();
     }
 
@@ -125,12 +129,8 @@ public final class TopicRequests {
                                 .setTopicNames(List.of(name))
                                 .setTimeoutMs(TIMEOUT_MS),
                         DELETE_VERSION,
-                        response -> response.responses().stream()
-                                .map(it ->
-                                        Optional.ofNullable(RequestRetries.refusal(it.errorCode(), it.errorMessage())))
-                                .flatMap(Optional::stream)
-                                .findFirst()
-                                .orElse(null))
+                        response -> firstError(
+                                response.responses().stream(), it -> refusal(it.errorCode(), it.errorMessage())))
                 .onSuccess(done -> brokers.forget(name))
                 .mapEmpty();
     }
@@ -140,12 +140,11 @@ public final class TopicRequests {
         request.topics()
                 .add(new CreatePartitionsTopic().setName(name).setCount(all).setAssignments(null));
         return requests.<CreatePartitionsResponseData>ask(
-                        brokers::controller, request, CREATE_PARTITIONS_VERSION, response -> response.results().stream()
-                                .map(it ->
-                                        Optional.ofNullable(RequestRetries.refusal(it.errorCode(), it.errorMessage())))
-                                .flatMap(Optional::stream)
-                                .findFirst()
-                                .orElse(null))
+                        brokers::controller,
+                        request,
+                        CREATE_PARTITIONS_VERSION,
+                        response -> firstError(
+                                response.results().stream(), it -> refusal(it.errorCode(), it.errorMessage())))
                 .onSuccess(done -> brokers.forget(name))
                 .mapEmpty();
     }
@@ -171,12 +170,9 @@ public final class TopicRequests {
                                         .setPartitionIndex(partition.partition())
                                         .setOffset(offset))))),
                 DELETE_RECORDS_VERSION,
-                response -> response.topics().stream()
-                        .flatMap(topic -> topic.partitions().stream())
-                        .map(it -> Optional.ofNullable(RequestRetries.refusal(it.errorCode(), null)))
-                        .flatMap(Optional::stream)
-                        .findFirst()
-                        .orElse(null))));
+                response -> firstError(
+                        response.topics().stream().flatMap(topic -> topic.partitions().stream()),
+                        it -> refusal(it.errorCode(), null)))));
         return Future.join(asked).mapEmpty();
     }
 
@@ -210,12 +206,8 @@ public final class TopicRequests {
                                         .setResourceName(name)
                                         .setConfigurationKeys(null))),
                         DESCRIBE_CONFIGS_VERSION,
-                        response -> response.results().stream()
-                                .map(it ->
-                                        Optional.ofNullable(RequestRetries.refusal(it.errorCode(), it.errorMessage())))
-                                .flatMap(Optional::stream)
-                                .findFirst()
-                                .orElse(null))
+                        response -> firstError(
+                                response.results().stream(), it -> refusal(it.errorCode(), it.errorMessage())))
                 .map(response -> response.results().get(0).configs().stream()
                         .filter(setting -> setting.value() != null)
                         .collect(Collectors.toMap(setting -> setting.name(), setting -> setting.value())));
@@ -235,12 +227,13 @@ public final class TopicRequests {
                         () -> type == NODE ? connectionFor(type, name) : brokers.controller(),
                         request,
                         ALTER_CONFIGS_VERSION,
-                        response -> response.responses().stream()
-                                .map(it ->
-                                        Optional.ofNullable(RequestRetries.refusal(it.errorCode(), it.errorMessage())))
-                                .flatMap(Optional::stream)
-                                .findFirst()
-                                .orElse(null))
+                        response -> firstError(
+                                response.responses().stream(), it -> refusal(it.errorCode(), it.errorMessage())))
                 .mapEmpty();
+    }
+
+    /** Returns the first error among the results, or null if there is none. */
+    private static <R> @Nullable Throwable firstError(Stream<R> results, Function<R, @Nullable Throwable> errorOf) {
+        return results.map(errorOf).filter(Objects::nonNull).findFirst().orElse(null);
     }
 }

@@ -234,7 +234,7 @@ class DirectMembershipTest {
             assertThat(done(ask(one, 2, HASTY))).isEqualTo("node 2");
         });
         assertThat(member(two)).isNotSameAs(first);
-        assertThat(two.membership().ended().isComplete()).isFalse();
+        assertThat(member(two).getLifecycleService().isRunning()).isTrue();
     }
 
     private static HazelcastInstance member(Node node) {
@@ -254,7 +254,8 @@ class DirectMembershipTest {
         keeper.begin(open(1, TLS).vertx());
 
         await().atMost(Duration.ofSeconds(120)).until(() -> attempts.get() > 5);
-        assertThat(keeper.ended().isComplete()).isFalse();
+        int failed = attempts.get();
+        await().atMost(Duration.ofSeconds(120)).until(() -> attempts.get() > failed);
         done(keeper.leave());
     }
 

@@ -111,11 +111,6 @@ public final class DirectMembership implements ClusterManager {
         return keeper.joined();
     }
 
-    /** Completes when this node has left Hazelcast for good. */
-    public Future<Void> ended() {
-        return keeper.ended();
-    }
-
     /** Starts joining Hazelcast in the background. Only the first call has an effect. Thread-safe. */
     public void begin() {
         keeper.begin(Objects.requireNonNull(vertx, "Vert.x calls init first"));

@@ -51,11 +51,6 @@ final class MemberKeeper {
         return joined.future();
     }
 
-    /** Completes when the node has left. */
-    Future<Void> ended() {
-        return ended.future();
-    }
-
     /** Returns the current member, or null while this node has none. */
     @Nullable
     HazelcastMember member() {
@@ -73,7 +68,7 @@ final class MemberKeeper {
     synchronized Future<Void> leave() {
         isLeaving = true;
         wakeUp.release();
-        return hasBegun ? ended() : Future.succeededFuture();
+        return hasBegun ? ended.future() : Future.succeededFuture();
     }
 
     private void keep(Vertx vertx) {
