@@ -55,7 +55,7 @@ import org.apache.kafka.common.protocol.Errors;
  * <pre>
  * state      | Submitted         | Committed                         | LeadershipChanged to us      | ... to another | AppendFailed
  * following  | NOT_CONTROLLER    | apply, publish                    | leading; publish; form       | publish        | -
- * leading    | decide, append    | apply, publish, reply, append     | publish                      | following      | following, resign
+ * leading    | decide, append    | apply, publish, reply, append     | publish; new term: lead anew | following      | following, resign
  * failed     | NOT_CONTROLLER    | -                                 | -                            | -              | -
  * </pre>
  *
@@ -165,6 +165,9 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
         }
         if (!lead) {
             abandon("Another node now leads the metadata log.", effects);
+        } else if (it.term() > term) {
+            // A paused leader can win the next election without noticing that it had lost the role.
+            abandon("The metadata log has had an election.", effects);
         }
         publish(committed.withController(it.leaderId()), effects);
         if (lead && state == State.FOLLOWING) {

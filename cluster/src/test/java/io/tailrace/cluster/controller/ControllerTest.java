@@ -119,6 +119,18 @@ class ControllerTest {
     }
 
     @Test
+    void keepsDecidingWhenItWinsTheNextElectionWhileItLeads() {
+        long lost = harness.submit(create(topic("a", 1, 1)));
+        harness.loseUnderWay();
+
+        harness.step(new LeadershipChanged(5, ControllerHarness.NODE));
+
+        assertThat(refusal(lost)).isEqualTo(Errors.NOT_CONTROLLER);
+        harness.created("b", 1, 1);
+        assertThat(harness.published().topics()).containsOnlyKeys("b");
+    }
+
+    @Test
     void resignsAndDecidesNothingAfterAFailedAppend() {
         long request = harness.submit(create(topic("t", 1, 1)));
         List<ControllerEffect> effects = harness.step(new AppendFailed("disk"));
