@@ -18,7 +18,19 @@ final class AppendErrors {
                     INVALID_TIMESTAMP,
                     THROTTLING_QUOTA_EXCEEDED,
                     INVALID_PRODUCER_EPOCH,
+                    TRANSACTION_COORDINATOR_FENCED,
                     POLICY_VIOLATION -> true;
+            default -> false;
+        };
+    }
+
+    /**
+     * Returns true if the error is about the producer of the batch. Other waiting requests must get a retriable error
+     * instead: their clients would stop, and a transaction coordinator would take its marker for written.
+     */
+    static boolean concernsOneProducer(Errors error) {
+        return switch (error) {
+            case INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED, INVALID_TXN_STATE -> true;
             default -> false;
         };
     }

@@ -260,7 +260,14 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
         if (unit == null) {
             return;
         }
-        Errors clientError = AppendErrors.forClient(error);
+        boolean concernsWriter = AppendErrors.concernsOneProducer(error);
+        if (concernsWriter && !unit.replies().isEmpty()) {
+            long writer = unit.replies().getFirst().ticket();
+            if (openTickets.remove(writer)) {
+                effects.add(new CoordinatorEffect.Refuse<>(writer, error));
+            }
+        }
+        Errors clientError = concernsWriter ? Errors.COORDINATOR_LOAD_IN_PROGRESS : AppendErrors.forClient(error);
         if (!AppendErrors.provesNothingWritten(error)) {
             refuseAll(clientError, effects);
             load(effects);

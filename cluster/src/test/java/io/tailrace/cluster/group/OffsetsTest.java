@@ -159,6 +159,26 @@ final class OffsetsTest {
     }
 
     @Test
+    void onlyTheFencedWriterGetsItsError() {
+        harness.ask(request(9, "", -1, 77), Committed.class);
+        for (Errors error : List.of(Errors.INVALID_PRODUCER_EPOCH, Errors.TRANSACTION_COORDINATOR_FENCED)) {
+            harness.holdWrites(true);
+            long fenced = harness.send(new OffsetRequest.EndTransaction(78, (short) 0, 1, true));
+            long marker = harness.send(new OffsetRequest.EndTransaction(77, (short) 0, 1, true));
+            long read = harness.send(fetch(false));
+
+            harness.failNext(error, false);
+
+            assertThat(harness.answer(fenced)).isEqualTo(error);
+            assertThat(harness.answer(marker)).isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+            assertThat(harness.answer(read)).isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+        }
+        harness.holdWrites(false);
+        end(77, true);
+        assertThat(fetched(harness).offset()).isEqualTo(9);
+    }
+
+    @Test
     void aDeletionReachesWhatAllTransactionsHaveStagedThere() {
         TopicPartition other = new TopicPartition("t", 4);
         harness.ask(request(8, "", -1, 77), Committed.class);
