@@ -83,6 +83,7 @@ final class TransactionalProducer {
         return ask(request, 4, InitProducerIdResponseData::errorCode).onSuccess(response -> {
             if (response.errorCode() == 0) {
                 begin(response.producerId(), response.producerEpoch());
+                workload.onStep(activity);
             }
         });
     }
