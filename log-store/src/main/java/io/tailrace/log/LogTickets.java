@@ -91,8 +91,9 @@ final class LogTickets {
         }
         if (!unsynced.isEmpty() || !inBackground.isEmpty()) {
             List<SharedFile> target = ticket.files(logDir);
-            inBackground.forEach(
-                    file -> target.add(file.retain())); // the durable end also needs the background sync's files
+            // Also sync the files of a running background sync: the durable end offset may advance only when they are
+            // on disk.
+            inBackground.forEach(file -> target.add(file.retain()));
             unsynced.drainTo(target, state.inMemory() != null);
         }
         ticket.promise(state.log(), Place.SEGMENTS, state.logEndOffset(), syncs.truncations(), snapshotOffset);

@@ -59,7 +59,7 @@ record GroupListWorkload(int groups) implements Workload.OneShot {
             List<String> alone = IntStream.range(0, SINGLE_CONNECTION_GROUPS)
                     .mapToObj(i -> prefix + "alone-" + i)
                     .toList();
-            // Create the offsets topic and warm up both sides before measuring.
+            // Create the offsets topic and warm up the broker and the client before measuring.
             createOver(1, target, topic, alone);
             QuietDisk.await();
             double aloneMs = createOver(1, target, topic, alone) / SINGLE_CONNECTION_GROUPS;

@@ -44,7 +44,10 @@ record GroupRebalanceWorkload(String protocol, int members) implements Workload.
         return "groups." + protocol;
     }
 
-    /** A {@link SilentMember} does not look for its coordinator among several nodes. */
+    /**
+     * Returns false for the consumer protocol on several nodes, because a {@link SilentMember} cannot find its
+     * coordinator there.
+     */
     @Override
     public boolean canRunOn(Target target) {
         return protocol.equals(CLASSIC) || target.nodes() == 1;

@@ -43,7 +43,10 @@ public final class Addresses {
         return "transaction." + node + '.' + shard;
     }
 
-    /** The shard that serves the share fetches of this node's partitions: takes {@link ShareCall}. Local. */
+    /**
+     * Returns the local address of the shard that serves share fetches for this node's partitions. It takes
+     * {@link ShareCall}.
+     */
     public static String share(int node, int shard) {
         return "share." + node + '.' + shard;
     }
@@ -53,7 +56,7 @@ public final class Addresses {
         return "share-state." + node;
     }
 
-    /** The address at which other parts of a node call its Kafka APIs: takes {@link ApiCall}. Local. */
+    /** Returns the local address at which other parts of a node call its Kafka APIs. It takes {@link ApiCall}. */
     public static String api(int node) {
         return "api." + node;
     }
@@ -105,7 +108,7 @@ public final class Addresses {
         return REPLICAS + node;
     }
 
-    /** The address for controller requests, which the node serves while it is the controller. Clustered. */
+    /** Returns the cluster-wide address for controller requests, which the node serves while it is the controller. */
     public static String controller(int node) {
         return CONTROLLER + node;
     }

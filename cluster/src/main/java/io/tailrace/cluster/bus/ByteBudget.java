@@ -18,7 +18,10 @@ public final class ByteBudget {
         return Math.max(0, left.get());
     }
 
-    /** Takes up to {@code wanted} bytes; returns how many were granted, 0 if none are left. What is not used goes back by {@link #giveBack}. */
+    /**
+     * Takes up to {@code wanted} bytes, and returns how many were granted: 0 if none are left. Return unused bytes with
+     * {@link #giveBack}.
+     */
     public int take(int wanted) {
         while (true) {
             long have = left.get();

@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Decides ElectLeaders (KIP-460). */
+/** Handles ElectLeaders requests (KIP-460). */
 final class Elections {
 
     private final TopicRules topicRules;

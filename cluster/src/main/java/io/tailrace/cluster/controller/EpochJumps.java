@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Decides RaiseEpochs. */
+/** Handles RaiseEpochs requests, which lift leader epochs and producer ids above those of another cluster. */
 final class EpochJumps {
     /** The highest epoch that a request may set. It leaves room for later elections. */
     private static final int MAX_EPOCH = Integer.MAX_VALUE / 2;

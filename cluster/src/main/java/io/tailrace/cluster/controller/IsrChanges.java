@@ -21,10 +21,10 @@ import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Decides AlterPartition: compare and set of the ISR by its leader.
+ * Handles AlterPartition requests, in which a leader changes its partition's ISR by compare-and-set.
  *
- * <p>The broker epochs in the request (KIP-903) keep out a replica that has restarted since its last fetch, as it may have lost
- * records.
+ * <p>The broker epochs in the request (KIP-903) keep out a replica that has restarted since its last fetch, as it may
+ * have lost records.
  */
 final class IsrChanges {
 

@@ -44,7 +44,7 @@ final class Outbox {
         return bytes;
     }
 
-    /** Returns true if no entry is in flight. */
+    /** Returns true if no log entry is being written. */
     boolean isIdle() {
         return inFlight == null;
     }
@@ -53,14 +53,20 @@ final class Outbox {
         return Arrays.equals(inFlight, entry);
     }
 
-    /** Removes and returns the replies at the head of the queue, which wait for no record. Call it only when idle. */
+    /**
+     * Removes and returns the replies at the head of the queue. No uncommitted record precedes them, so they can be
+     * sent now. Call it only while no log entry is being written.
+     */
     List<Answer> answersInFront() {
         List<Answer> answers = new ArrayList<>();
         takeAnswers(answers);
         return answers;
     }
 
-    /** Combines the queued units into the next log entry, if there are any. Call it only when idle. */
+    /**
+     * Combines the queued units into the next log entry, if there are any. Call it only while no log entry is being
+     * written.
+     */
     Optional<byte[]> nextEntry() {
         List<byte[]> units = new ArrayList<>();
         int length = 0;

@@ -120,12 +120,15 @@ public final class Placement {
         private final int[] counts;
         private final int racks;
 
-        /** The minimum count, and the number of nodes that have it. */
+        /** The lowest count of any node, and the number of nodes that have it. */
         private int minCount;
 
         private int nodesWithMinCount;
 
-        /** The position in the ring that wins a tie. */
+        /**
+         * The index in {@code nodes} at which the next search starts. Among nodes with equal counts, the first one from
+         * there is chosen.
+         */
         private int next;
 
         Shares(List<BrokerImage> nodes, int next) {

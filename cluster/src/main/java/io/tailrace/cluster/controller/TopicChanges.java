@@ -24,7 +24,7 @@ import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Decides DeleteTopics and CreatePartitions. */
+/** Handles DeleteTopics and CreatePartitions requests. */
 final class TopicChanges {
 
     private final ControllerConfig config;

@@ -26,7 +26,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Decides CreateTopics. */
+/** Handles CreateTopics requests. */
 final class TopicCreation {
 
     /**

@@ -14,7 +14,7 @@ public final class TopicIds {
     /** 128 random bits. */
     public record Seed(long high, long low) {
 
-        /** For requests that create no topic. */
+        /** The seed for requests that create no topic. */
         public static final Seed NONE = new Seed(0, 0);
     }
 

@@ -29,12 +29,12 @@ public interface CoordinatorState<Q, A, F> {
      */
     void apply(CoordinatorRecord record, long producerId);
 
-    /** Returns how this request would grow the state. */
+    /** Returns whether this request would add an entry to the state, grow an entry, or neither. */
     default Growth growth(Q request) {
         return Growth.NONE;
     }
 
-    /** Returns the estimated heap of the soft state. */
+    /** Returns the estimated heap size of the state that is not replicated. */
     default long softBytes() {
         return 0;
     }

@@ -116,7 +116,7 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
         return journal.heapBytes() + (state == null ? 0 : state.softBytes());
     }
 
-    /** Returns how this request would grow the state. */
+    /** Returns whether this request would add an entry to the state, grow an entry, or neither. */
     public Growth growth(Q request) {
         return phase == Phase.ACTIVE && state != null ? state.growth(request) : Growth.NONE;
     }

@@ -61,7 +61,7 @@ final class WriteQueue<A, F> {
         }
     }
 
-    /** A send time that is always in the past. */
+    /** The send time of a batch that must not linger: a time that is always in the past. */
     static final long AT_ONCE = Long.MIN_VALUE;
 
     private final ArrayDeque<Unit<A, F>> units = new ArrayDeque<>();

@@ -62,7 +62,7 @@ public record PartitionImage(
         late = List.copyOf(late);
     }
 
-    /** A partition without late replicas. */
+    /** Creates a partition without late replicas ({@link LateSyncs}). */
     public PartitionImage(
             int index,
             List<Integer> replicas,

@@ -19,7 +19,7 @@ final class PartitionList extends AbstractList<PartitionImage> implements Random
 
     private static final int BITS = 7;
 
-    /** Partitions in a chunk. */
+    /** The number of partitions in one chunk. */
     static final int CHUNK = 1 << BITS;
 
     private final PartitionImage[][] chunks;

@@ -29,11 +29,11 @@ public final class CopySession {
 
     /** How to treat the positions that were sent to the leader and got no response. */
     public enum Unanswered {
-        /** The leader keeps them. */
+        /** The leader has parked the positions, and answers them when it has new data. */
         KEPT,
-        /** They are sent again after a pause. */
+        /** The positions are sent again after a pause. */
         FAILED,
-        /** They are sent again at once. */
+        /** The positions are sent again at once. */
         RECALLED
     }
 

@@ -21,7 +21,7 @@ public sealed interface FollowerEvent {
     /** The fetch failed, so this position gets no response. */
     record Unanswered(FetchPosition position) implements FollowerEvent {}
 
-    /** The leader no longer keeps the position, so it must be sent again without a backoff. */
+    /** The leader no longer has the fetch position that was sent, so it must be sent again without a backoff. */
     record Recalled() implements FollowerEvent {}
 
     /** The log took the batches, or a part of them. */

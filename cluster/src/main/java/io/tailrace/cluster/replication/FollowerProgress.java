@@ -39,7 +39,7 @@ final class FollowerProgress {
     /** The time since which the follower has had unsynced records without reporting a sync, or {@link #NEVER}. */
     private long unsyncedSinceMs = NEVER;
 
-    /** The session that keeps the follower's position, or null. */
+    /** The fetch session in which the follower's position is parked on this leader, or null. */
     private @Nullable FollowerSession<?> session;
 
     /**
@@ -152,7 +152,7 @@ final class FollowerProgress {
                 : "it copies too slowly and is " + (leaderEndOffset - endOffset) + " offsets behind";
     }
 
-    /** Keeps the follower's position at the leader's end, so that it need not be sent again. */
+    /** Parks the follower's fetch position at the leader's log end, so that the follower need not send it again. */
     void keep(FollowerSession<?> in, int epochOfLastRecord) {
         session = in;
         lastFetchedEpoch = epochOfLastRecord;
@@ -162,7 +162,7 @@ final class FollowerProgress {
         return session != null;
     }
 
-    /** Stops keeping the position. Returns the session that kept it, or null. */
+    /** Unparks the follower's fetch position. Returns the session in which it was parked, or null. */
     @Nullable
     FollowerSession<?> release() {
         FollowerSession<?> past = session;

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The leader's side of one follower's fetch session. Each {@link LeaderReplica} keeps its own position; this class
- * collects the positions with new data until the next response.
+ * The leader's side of one follower's fetch session. Each {@link LeaderReplica} parks the follower's fetch position for
+ * its own partition; this class collects the positions with new data until the next response.
  *
  * @param <P> the host's handle for a position
  */
@@ -35,7 +35,7 @@ public final class FollowerSession<P> {
         return true;
     }
 
-    /** Adds a kept position that has new data. */
+    /** Adds a parked fetch position for which the leader now has new data. */
     public void add(P position) {
         news.add(position);
     }

@@ -46,7 +46,8 @@ public sealed interface LeaderEffect<T> {
     }
 
     /**
-     * Answer a kept position ({@link LeaderReplica#keeps}), because there is new data. The position is no longer kept.
+     * Answer a fetch position that this leader had parked ({@link LeaderReplica#keeps}), because there is new data. The
+     * position is then no longer parked.
      *
      * @param session the session in which the follower sent it; a newer session resends the position anyway
      */

@@ -100,7 +100,10 @@ public sealed interface LeaderEvent<T> {
      */
     record Keeping(FollowerSession<?> session, int lastFetchedEpoch, long highWatermark) {}
 
-    /** The log has grown or starts later. Followers with kept positions need a response, and are no longer at the end. */
+    /**
+     * The log has grown or its start has advanced. Followers whose fetch positions are parked need a response, and are
+     * no longer at the end.
+     */
     record LogChanged<T>() implements LeaderEvent<T> {}
 
     /**

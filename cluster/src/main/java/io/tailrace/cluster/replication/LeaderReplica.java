@@ -12,38 +12,40 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One partition on the node that leads it. Decides which appends are accepted, when a batch counts, how far consumers may read,
- * and which replicas are in sync.
+ * One partition on the node that leads it. Decides which appends are accepted, when a batch counts, how far consumers
+ * may read, and which replicas are in sync.
  *
- * <p><b>Two promises.</b> An acknowledged record is not lost while the requested number of replicas survives. A record that a
- * reader has seen does not disappear. Both rest on the high watermark: every record below it is on the disk of every in-sync
- * replica.
+ * <p><b>Two promises.</b> An acknowledged record is not lost while the requested number of replicas survives. A record
+ * that a reader has seen does not disappear. Both rest on the high watermark: every record below it is on the disk of
+ * every in-sync replica.
  *
- * <p><b>When a batch counts.</b> With acks=0 at once, without a response. With acks=1 when it is durable here. With acks=all when
- * the high watermark has passed it. Durable means synced, unless the topic opted out ({@code flush.messages}).
+ * <p><b>When a batch counts.</b> With acks=0 at once, without a response. With acks=1 when it is durable here. With
+ * acks=all when the high watermark has passed it. Durable means synced, unless the topic opted out
+ * ({@code flush.messages}).
  *
  * <p><b>The high watermark</b> is the lowest durable end among the in-sync replicas, including proposed ones
- * ({@link InSyncReplicas}). It also waits for a caught-up follower that is about to join, which a fast producer would otherwise
- * keep out for ever. Below {@code min.insync.replicas} it stands still (KIP-966). It never falls while this node leads. A new
- * leader's high watermark may lag behind its predecessor's. Until it reaches the start of the epoch, {@link #knowsHighWatermark}
- * is false and clients cannot look up the end of the log.
+ * ({@link InSyncReplicas}). It also waits for a caught-up follower that is about to join, which a fast producer would
+ * otherwise keep out for ever. Below {@code min.insync.replicas} it stands still (KIP-966). It never falls while this
+ * node leads. A new leader's high watermark may lag behind its predecessor's. Until it reaches the start of the epoch,
+ * {@link #knowsHighWatermark} is false and clients cannot look up the end of the log.
  *
  * <p><b>min.insync.replicas</b> is checked twice for acks=all: before the append (NOT_ENOUGH_REPLICAS, nothing is
  * written) and when the in-sync replicas shrink below it while a ticket waits (NOT_ENOUGH_REPLICAS_AFTER_APPEND, the
  * batch stays in the log).
  *
  * <p><b>In-sync replicas.</b> The leader proposes to remove a follower that was not caught up for
- * {@code replica.lag.time.max.ms}. It proposes to add one that has fetched in this epoch, since its last start, at or above both
- * the high watermark and the epoch's start (KAFKA-7128, KAFKA-15221). Proposals go to the controller one at a time, and count
- * only when they come back in an image.
+ * {@code replica.lag.time.max.ms}. It proposes to add one that has fetched in this epoch, since its last start, at or
+ * above both the high watermark and the epoch's start (KAFKA-7128, KAFKA-15221). Proposals go to the controller one at
+ * a time, and count only when they come back in an image.
  *
- * <p><b>Late replicas</b> were listed by a leader of an earlier release. The high watermark stands still while fewer than
- * {@code min.insync.replicas} in-sync replicas are not late. The leader proposes to empty the list when they have synced all
- * committed records.
+ * <p><b>Late replicas</b> were listed by a leader of an earlier release. The high watermark stands still while fewer
+ * than {@code min.insync.replicas} in-sync replicas are not late. The leader proposes to empty the list when they have
+ * synced all committed records.
  *
- * <p><b>Kept positions.</b> A follower in a fetch session does not repeat its position while it is in sync, has the whole log,
- * and knows that all of it is committed. Any later change causes {@link LeaderEffect.Answer}, so the follower gets a response and
- * fetches again. All other followers repeat their position and get a response with each fetch.
+ * <p><b>Parked positions.</b> A follower in a fetch session does not repeat its position while it is in sync, has the
+ * whole log, and knows that all of it is committed. Any later change causes {@link LeaderEffect.Answer}, so the
+ * follower gets a response and fetches again. All other followers repeat their position and get a response with each
+ * fetch.
  *
  * <p><b>Epochs.</b> A request that names a leader epoch must name the current one (KIP-320). A lower one gets
  * FENCED_LEADER_EPOCH: the sender is behind. A higher one gets UNKNOWN_LEADER_EPOCH: this node is behind.
@@ -142,7 +144,10 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         return lowest;
     }
 
-    /** Returns true if the follower's last position is kept: it gets no response until {@link LeaderEffect.Answer}. */
+    /**
+     * Returns true if this leader has parked the follower's last fetch position. The follower then does not repeat it,
+     * and gets no response for this partition until there is new data ({@link LeaderEffect.Answer}).
+     */
     public boolean keeps(int followerId) {
         FollowerProgress follower = followers.get(followerId);
         return follower != null && follower.isKept();

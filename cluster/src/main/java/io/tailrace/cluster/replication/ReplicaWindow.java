@@ -139,12 +139,12 @@ public final class ReplicaWindow {
         return true;
     }
 
-    /** Producers appended to a partition in which this follower is out of sync. */
+    /** Records that producers appended to a partition in which this follower is out of sync. */
     void missed(int bytes) {
         deficitBytes = Math.min(2 * MAX_BYTES, deficitBytes + bytes);
     }
 
-    /** The follower was sent records of a partition in which it is out of sync. */
+    /** Records that the follower was sent records of a partition in which it is out of sync. */
     void caughtUp(int bytes, long nowMs) {
         deficitBytes = Math.max(0, deficitBytes - (long) (bytes * CATCH_UP_SHARE));
         borrowedBytes = 0;

@@ -52,7 +52,7 @@ final class KeyOrder {
         return line.size() == 1;
     }
 
-    /** Marks records as finished; both offsets are inclusive. */
+    /** Marks records as finished (acknowledged or archived); both offsets are inclusive. */
     void done(long first, long last) {
         done.addAll(keys.subMap(first, last + 1).keySet());
     }

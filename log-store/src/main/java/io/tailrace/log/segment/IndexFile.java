@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class IndexFile {
 
-    private static final int INITIAL_PENDING_BYTES = 240; // both sizes are multiples of the entry sizes, 8 and 12
+    private static final int INITIAL_PENDING_BYTES = 240; // a multiple of both index entry sizes, 8 and 12 bytes
     private static final int MAX_PENDING_BYTES = 4080;
 
     private final Handle handle;

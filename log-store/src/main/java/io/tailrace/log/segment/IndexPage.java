@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** A one-page cache of index entries, shared by a shard. It serves the last steps of a binary search. */
 final class IndexPage {
 
-    static final int PAGE_BYTES = 4080; // a whole number of entries of either size
+    static final int PAGE_BYTES = 4080; // a multiple of both index entry sizes, 8 and 12 bytes
 
     private final ByteBuffer bytes = ByteBuffer.allocateDirect(PAGE_BYTES);
     private @Nullable IndexFile owner;

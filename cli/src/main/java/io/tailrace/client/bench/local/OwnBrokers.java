@@ -45,9 +45,9 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
      * The brokers to start.
      *
      * @param peers the other builds, each as {@code LOCATION} or {@code NAME=LOCATION}; see {@link Build#find}
-     * @param nodes the number of nodes of each side
-     * @param delaysMs round-trip times between nodes. Each build is a side once for each of them
-     * @param disks the disks of each side's nodes, of which the last applies to all further nodes; empty for none
+     * @param nodes the number of nodes in each cluster
+     * @param delaysMs round-trip times between nodes. Each build runs as one cluster for each of them
+     * @param disks the disks of each cluster's nodes, of which the last applies to all further nodes; empty for none
      * @param tls true if clients use TLS
      * @param options further settings for all builds of Tailrace
      * @param parent the folder for the data of all nodes

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  */
 public record SlowDisk(double mbPerS, double iops, double latencyMs, int gibibytes) {
 
-    /** The limits are the defaults of Amazon's gp3. The latency is an assumption. */
+    /** The default disk settings. The limits are those of Amazon's gp3 volumes; the latency is an assumption. */
     private static final Map<String, Double> CLOUD = Map.of("mb", 125.0, "iops", 3000.0, "ms", 1.0, "gb", 4.0);
 
     /**
@@ -100,8 +100,8 @@ public record SlowDisk(double mbPerS, double iops, double latencyMs, int gibibyt
         String device =
                 Programs.run("losetup", "--find", "--show", "--direct-io=on", "--sector-size=4096", file.toString());
         cleanup.add(() -> Programs.run("losetup", "--detach", device));
-        // A cloud volume has no volatile cache, so a sync sends it no flush. This setting outlives the loop device's
-        // file.
+        // Disable the write cache: a cloud volume has no volatile cache, so a sync sends it no flush. The kernel keeps
+        // this setting for later users of the loop device, so the cleanup restores it.
         Path cache = Path.of("/sys/block", Path.of(device).getFileName().toString(), "queue/write_cache");
         Files.writeString(cache, "write through");
         cleanup.add(() -> Files.writeString(cache, "write back"));
@@ -112,7 +112,7 @@ public record SlowDisk(double mbPerS, double iops, double latencyMs, int gibibyt
 
     private void serve(Path file, Cleanup cleanup) throws IOException {
         List<String> command = new ArrayList<>(List.of("sh", "-c", MOUNT_AND_SERVE, file.toString()));
-        // A real disk does not wait for a core.
+        // Raise the server's priority, because a real disk does not wait for a free core.
         command.addAll(
                 List.of("nice", "-n", "-10", TailraceNode.java(), "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
         command.addAll(List.of("-Xmx32m", "-XX:MaxDirectMemorySize=" + (gibibytes + 1) + "g"));
@@ -127,7 +127,7 @@ public record SlowDisk(double mbPerS, double iops, double latencyMs, int gibibyt
             }
             errors.append(' ').append(line);
         }
-        // Lazily, because the loop device releases the file a little later. Then the server ends by itself.
+        // Unmount lazily, because the loop device releases the file a little later. The server then ends by itself.
         cleanup.add(() -> Programs.run("umount", "--lazy", file.toString()));
     }
 }

@@ -96,13 +96,13 @@ public final class NodeLoads {
         awaitedLooks.remove(node);
     }
 
-    /** The node has sent a heartbeat without a report, as nodes of earlier releases do. */
+    /** Records a heartbeat without a load report, as nodes of earlier releases send. */
     public void heardWithoutLoad(int node) {
         unheard.remove(node);
         awaitedLooks.remove(node);
     }
 
-    /** A partition is about to be copied to the node. */
+    /** Records that a partition is about to be copied to the node. */
     void sent(int node, TopicPartition partition) {
         arrivals.computeIfAbsent(node, first -> new HashMap<>()).put(partition, 0L);
     }

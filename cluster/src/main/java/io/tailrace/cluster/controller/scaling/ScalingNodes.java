@@ -138,7 +138,7 @@ public final class ScalingNodes {
                 .count();
     }
 
-    /** Returns the active nodes that may take replicas. */
+    /** Returns the active nodes that may receive replicas. */
     Set<Integer> takers() {
         return takers;
     }
@@ -148,7 +148,7 @@ public final class ScalingNodes {
         return away;
     }
 
-    /** Returns the {@link #takers} that are joining, and so receive their share of replicas. */
+    /** Returns the active nodes that are joining, and so receive their share of replicas. */
     List<Integer> joining() {
         return joining;
     }

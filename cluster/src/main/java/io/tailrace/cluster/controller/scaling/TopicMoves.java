@@ -31,7 +31,7 @@ final class TopicMoves {
     /** A node's replica counts, ordered first by this topic's count and then by that of all topics. */
     private record Load(int ofTopic, int ofAll, int node) implements Comparable<Load> {
 
-        /** Returns true if moving a replica from this node to the taker makes their loads more even. */
+        /** Returns true if moving a replica from this node to the other one makes their loads more even. */
         boolean isRelievedBy(Load taker) {
             int difference = ofTopic - taker.ofTopic;
             return difference >= 2 || difference == 1 && ofAll - taker.ofAll >= 2;
@@ -292,7 +292,10 @@ final class TopicMoves {
         return false;
     }
 
-    /** Returns a partition that can move between the nodes; one that prefers the giver as leader if the taker has too few of these. */
+    /**
+     * Returns a partition that can move from {@code giver} to {@code taker}. If the taker is the preferred leader of
+     * too few partitions, it picks one whose preferred leader is the giver.
+     */
     private Optional<Integer> movable(int giver, int taker, Candidates candidates) {
         boolean leads = preferred(giver) - preferred(taker) >= 2;
         IntPredicate isMovable = index -> {

@@ -71,7 +71,7 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
 
     /**
      * Returns true if the topics are unchanged and no pattern is due for a refresh, so that an unchanged heartbeat can
-     * skip steps 1 and 2.
+     * skip {@link #refresh}.
      */
     boolean isUpToDate(ConsumerGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
         return group.checkedTopics().has(topics.identity())
@@ -81,7 +81,7 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
     }
 
     /**
-     * Adds or updates the member, and bumps the group epoch if needed (steps 1 and 2).
+     * Adds or updates the member, and bumps the group epoch if needed.
      *
      * @param before the member before this request; null if it is new, in which case the group may be new too
      * @param visible the topics that patterns may match; null to skip resolving patterns
@@ -114,8 +114,7 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
     }
 
     /**
-     * Bumps the group epoch if the subscribed topics changed (step 2). Used for classic heartbeats, which carry no
-     * subscription.
+     * Bumps the group epoch if the subscribed topics changed. Used for classic heartbeats, which carry no subscription.
      */
     void noticeTopics(ConsumerGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
         if (group.checkedTopics().has(topics.identity())) {
@@ -179,7 +178,7 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
         return group.isTargetDue(nowMs, rules.assignmentIntervalMs(topics.groupConfigs(group.groupId())));
     }
 
-    /** Computes the target assignment of the current group epoch if it is due, and writes the changes (step 3). */
+    /** Computes the target assignment of the current group epoch if it is due, and writes the changes. */
     void retarget(ConsumerGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
         if (!isTargetDue(group, turn.nowMs())) {
             return;
@@ -205,7 +204,7 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
         turn.followUp(new ConsumerKind.Changed(group.groupId()));
     }
 
-    /** Moves the member one step towards its target assignment (step 4). */
+    /** Moves the member one step towards its target assignment. */
     MemberAssignment reconcile(
             ConsumerGroup group,
             String memberId,

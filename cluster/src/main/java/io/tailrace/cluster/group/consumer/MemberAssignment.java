@@ -70,7 +70,7 @@ record MemberAssignment(
                 LEAVE_GROUP_STATIC_MEMBER_EPOCH, previousEpoch, state, assigned, Collections.emptyNavigableMap());
     }
 
-    /** Returns the assignment for the member that replaces a parked static member. */
+    /** Returns the assignment for the member that replaces a static member which has left temporarily. */
     MemberAssignment taken() {
         return new MemberAssignment(0, 0, state, assigned, revoking);
     }

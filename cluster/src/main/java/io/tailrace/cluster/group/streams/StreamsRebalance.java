@@ -90,7 +90,7 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
     }
 
     /**
-     * Adds or updates the member, and bumps the group epoch if needed (steps 1 and 2).
+     * Adds or updates the member, and bumps the group epoch if needed.
      *
      * @param before the member before this heartbeat; null if it is new, in which case the group may be new too
      */
@@ -175,7 +175,7 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
         return group.epoch() > group.targetEpoch() && nowMs < dueMs(group, nowMs);
     }
 
-    /** Computes the target assignment of the current group epoch if it is due, and writes the changes (step 3). */
+    /** Computes the target assignment of the current group epoch if it is due, and writes the changes. */
     void retarget(StreamsGroup group, TopicPlan plan, Turn<GroupAnswer, GroupFollowUp> turn) {
         if (!plan.isReady() || group.epoch() <= group.targetEpoch() || delaysAssignment(group, turn.nowMs())) {
             return;
@@ -219,7 +219,7 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
         return new Warmups(candidates, group.soft().offsets(), rules.warmup());
     }
 
-    /** Moves the member one step towards its target assignment (step 4). */
+    /** Moves the member one step towards its target assignment. */
     TaskAssignment reconcile(
             StreamsGroup group, String memberId, TaskReconciler.Report report, Turn<GroupAnswer, GroupFollowUp> turn) {
         StreamsMember member = Objects.requireNonNull(group.member(memberId));

@@ -100,7 +100,7 @@ record TaskAssignment(
                 LEAVE_GROUP_STATIC_MEMBER_EPOCH, previousEpoch, state, assigned, Collections.emptyNavigableMap());
     }
 
-    /** Returns the assignment for the member that replaces a parked static member. */
+    /** Returns the assignment for the member that replaces a static member which has left temporarily. */
     TaskAssignment taken() {
         return new TaskAssignment(0, 0, state, assigned, revoking);
     }

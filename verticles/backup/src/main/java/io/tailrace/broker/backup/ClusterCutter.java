@@ -115,7 +115,10 @@ final class ClusterCutter {
                 .sum();
     }
 
-    /** Returns true if the cut is partial, and throws if that is not accepted. */
+    /**
+     * Returns true if the restore point would be partial: some partitions are left out, and they may hold internal
+     * state or parts of transactions. Throws instead if partial restore points are not allowed.
+     */
     private boolean isPartial(ClusterImage image) throws IOException {
         if (leftOut.isEmpty()) {
             return false;

@@ -32,8 +32,9 @@ final class MinBytesWait {
     }
 
     /**
-     * Waits for records or the deadline. The result is false if all reads were empty, which can also happen early, when
-     * a partition's state changes. Never fails: an error counts as true, and the following read reports it.
+     * Waits until the partitions have enough records, or until the deadline. The result is true if there is something
+     * to read, or an error that the following read will report. It is false if nothing was found; a change such as a
+     * new leader can end the wait early with that result. The future never fails.
      */
     Future<Boolean> await(List<Read.Part> parts) {
         Map<Integer, List<Read.Part>> byShard = parts.stream()

@@ -230,8 +230,9 @@ final class GroupCommit {
     }
 
     /**
-     * Runs a sync unordered. Otherwise Vert.x would queue the work of both threads on this context, and an append's
-     * sync would wait for the journal's. Each thread has only one ticket at a time, so no further order is needed.
+     * Runs a sync on the given worker thread, without Vert.x's ordering. With ordering, the append sync thread and the
+     * journal thread would share this context's queue, and appends would wait for journal work. Each thread runs only
+     * one sync at a time anyway.
      */
     private static Future<Boolean> blocking(WorkerExecutor thread, Runnable sync) {
         return thread.executeBlocking(

@@ -30,7 +30,7 @@ final class ParkedReads {
     private final boolean followersServe;
 
     /**
-     * A fetch position that a follower sent earlier in its session and that the leader has kept. It now needs a
+     * A fetch position that a follower sent earlier in its session and that the leader has parked. It now needs a
      * response.
      */
     record Kept(HostedPartition partition, Read.Part part) {}
