@@ -19,6 +19,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.http.impl.HttpServerConnection;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.net.ServerSSLOptions;
 import io.vertx.ext.web.Router;
@@ -82,7 +83,12 @@ public final class Listener {
     /** Call it on the context that will serve the connections. */
     public Listener(Vertx vertx, String host, Rules rules, MetadataView metadata, Served served) {
         this.server = vertx.createHttpServer(options(rules.tls()));
-        server.connectionHandler(served.newcomers());
+        server.connectionHandler(connection -> {
+            if (connection instanceof HttpServerConnection known) {
+                AcceptPacer.install(known.channelHandlerContext().channel());
+            }
+            served.newcomers().handle(connection);
+        });
         this.kafka = served.kafka();
         this.admission = new Admission(rules.handshakes(), System.nanoTime());
         this.pulse = new Pulse(vertx, MAX_CONNECTIONS, limits.pingMs());
