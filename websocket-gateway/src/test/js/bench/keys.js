@@ -280,7 +280,7 @@ async function tailrace(dir, part) {
     for (const [kind, result] of Object.entries(results)) report(`tailrace another topic meanwhile, ${kind}`, result);
   }
 
-  /** Counts all reads of the process, also those of sockets. The kinds of keys take turns, so that no search finds the blocks of the last. */
+  /** Counts the read calls of the whole process. The kinds of keys take turns, so that no search finds the blocks of the last. */
   async function readsOfKeys(millions) {
     const kinds = {
       'a key with three old records': { keyOf: (i) => `page${scattered(i, PAGES)}`, records: 3, samples: [] },
