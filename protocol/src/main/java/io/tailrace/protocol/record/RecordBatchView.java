@@ -225,10 +225,6 @@ public final class RecordBatchView {
         return buffer.getInt(position + BASE_SEQUENCE);
     }
 
-    public boolean hasSequence() {
-        return baseSequence() != NO_SEQUENCE;
-    }
-
     /** Returns the sequence of the last record, or -1 if the batch has none. Sequences wrap from 2^31 - 1 to 0. */
     public int lastSequence() {
         int base = baseSequence();
