@@ -35,7 +35,7 @@ final class ColdReads {
     /** Each cold partition of a read keeps two files open. Further ones get their records with the next fetch. */
     private static final int MAX_COLD_PARTS = 1_024;
 
-    /** The shard around the reads. */
+    /** The shard's operations that reads need. */
     interface Shard {
         /** Returns the partition, which is opened again if it was closed meanwhile, or null. */
         @Nullable

@@ -21,14 +21,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Requests to delete the first records of partitions (KIP-107). The leader raises the start of its log at once; the request is answered when every
- * replica that lives has raised its own too, so that what was deleted is not to be had again when another one leads.
+ * Serves DeleteRecords (KIP-107). The leader raises its log start offset at once. It responds when every live replica
+ * has done so too, so that a new leader cannot serve the deleted records again.
  *
  * <p>The start of a tiered partition is in the metadata, so the request also waits for the controller.
  *
  * <p>As in Kafka, the request's timeout covers only the wait for other replicas, not the leader's own sync.
  *
- * <p>Few at a time: all that wait are looked at after each turn.
+ * <p>Few requests wait at a time, so all of them are checked after each turn.
  */
 final class Deletions {
     private static final Logger LOG = LoggerFactory.getLogger(Deletions.class);
@@ -41,7 +41,7 @@ final class Deletions {
         private final Call<?> call;
         private final DeleteRecords.Result[] results;
 
-        /** Those that are not decided; the others are null. */
+        /** The partitions without a result; null for the others. */
         private final @Nullable HostedPartition[] waiting;
 
         private final long[] targets;
@@ -129,7 +129,7 @@ final class Deletions {
         }
     }
 
-    /** Of a partition that has no log if {@code absence} is NONE: there is nothing to delete. */
+    /** Returns the result for a partition without a log. If {@code absence} is NONE, there is nothing to delete. */
     private static DeleteRecords.Result absent(long beforeOffset, Errors absence) {
         if (absence != Errors.NONE) {
             return refused(absence);
@@ -189,7 +189,7 @@ final class Deletions {
         return new DeleteRecords.Result(error, -1);
     }
 
-    /** Followers may have got further, or other nodes lead. */
+    /** Checks the waiting requests, because followers may have advanced or the leader may have changed. */
     void look() {
         if (!pending.isEmpty()) {
             answer(Pending::look);

@@ -18,7 +18,7 @@ import java.util.Map;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** One partition of a shard: its log, the machines that lead and follow it, the reads that wait at it. */
+/** One partition of a shard: its log, its leader and follower machines, and its waiting reads. */
 final class HostedPartition {
 
     private static final Read.Result NOT_ASKED = Read.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER);
@@ -33,7 +33,7 @@ final class HostedPartition {
     private final RecentWrites.Tail tail = new RecentWrites.Tail();
     private final long firstNewProducerId;
 
-    /** The image this partition was last brought in line with; compared by identity. */
+    /** The topic in the last applied image; compared by identity. */
     private TopicImage topic;
 
     private @Nullable RemoteLog remote;
@@ -49,13 +49,13 @@ final class HostedPartition {
     /** The last stable offset when {@link #stableOffsetMoved} was last asked. */
     private long stableOffset = -1;
 
-    /** What is copied from the same leader; null while this is no copy. Kept by {@link FollowedPartitions}. */
+    /** The partitions with the same leader, or null if this replica does not follow. Set by {@link FollowedPartitions}. */
     private @Nullable FollowedPartitions copies;
 
-    /** Whether the leader has the position of this copy, and has not responded yet. */
+    /** True while a fetch with this replica's position is in flight. */
     private boolean positionSent;
 
-    /** Whether batches of the leader are staged; the machine gets an event when they are written. */
+    /** True while replicated batches are staged. The follower's machine gets an event when they are written. */
     private boolean copying;
 
     private boolean corrupt;
@@ -66,22 +66,22 @@ final class HostedPartition {
 
     private final int nodeId;
 
-    /** Null while there was none: most partitions are quiet. */
+    /** Null until the first traffic, because most partitions are idle. */
     private @Nullable ClientTraffic traffic;
 
     /** By follower; null unless consumers read from followers. */
     private @Nullable Map<Integer, Long> sentHighWatermark;
 
-    /** Whether this partition is on the list of those that the current turn touched. */
+    /** True if the current turn has appended to this partition. */
     private boolean touched;
 
-    /** The answer for a reader at the end; the same one as long as no offset moves. */
+    /** The cached result for a reader at the end, valid until an offset changes. */
     private Read.Result atEnd = NOT_ASKED;
 
     /**
      * @param replicaLagMaxMs {@code replica.lag.time.max.ms}
-     * @param mending whether what was here was corrupt, and is copied anew
-     * @param firstNewProducerId the lowest producer id that no node had been given then
+     * @param mending true if the log replaces a corrupt one
+     * @param firstNewProducerId the lowest producer id that was not allocated when the partition was opened
      */
     HostedPartition(
             PartitionKey key,
@@ -103,13 +103,13 @@ final class HostedPartition {
         this.follower = new FollowerReplica(new ReplicaLog(log), highWatermark);
     }
 
-    /** Whether the follower does not know of the high watermark yet. */
+    /** Returns true if the follower has not been sent the current high watermark. */
     boolean isNewsTo(int followerId) {
         Map<Integer, Long> sent = sentHighWatermark;
         return sent == null || sent.getOrDefault(followerId, -1L) < leader.highWatermark();
     }
 
-    /** The follower gets the high watermark with a response. */
+    /** Records that a response carries the high watermark to the follower. */
     void highWatermarkSent(int followerId) {
         Map<Integer, Long> sent = sentHighWatermark;
         if (sent == null) {
@@ -119,17 +119,17 @@ final class HostedPartition {
         sent.put(followerId, leader.highWatermark());
     }
 
-    /** Something in the log is corrupt. */
+    /** Marks the log as corrupt. */
     void foundCorrupt() {
         corrupt = true;
     }
 
-    /** Something in the log was found to be corrupt, while it was read or when it was loaded. */
+    /** Returns true if a read or the loading of the log has found corruption. */
     boolean isCorrupt() {
         return corrupt || log.isCorrupt();
     }
 
-    /** Whether it is copied anew, since what was here was corrupt; until it is in sync. */
+    /** Returns true while a corrupt log is copied again, until the replica is in sync. */
     boolean isMending() {
         mending &= !image().isr().contains(nodeId);
         return mending;
@@ -182,7 +182,7 @@ final class HostedPartition {
         wasInSync = true;
     }
 
-    /** Whether it follows another cluster; see {@link MirroredLogs}. */
+    /** Returns true if the partition mirrors another cluster; see {@link MirroredLogs}. */
     boolean isMirrored() {
         return mirrored;
     }
@@ -223,7 +223,7 @@ final class HostedPartition {
         return topic.partitions().get(key.partition());
     }
 
-    /** Notes bytes given to the log; returns true for the first ones of a turn. */
+    /** Counts appended bytes. Returns true for the first append of a turn. */
     boolean touch(int bytes) {
         appendedBytes += bytes;
         boolean first = !touched;
@@ -231,12 +231,12 @@ final class HostedPartition {
         return first;
     }
 
-    /** Clients wrote this. */
+    /** Counts records that clients have produced. */
     void wrote(long records, long bytes) {
         counted().wrote(records, bytes);
     }
 
-    /** Clients were given this to read. */
+    /** Counts records that clients have fetched. */
     void gave(long records, long bytes) {
         counted().gave(records, bytes);
     }
@@ -250,18 +250,18 @@ final class HostedPartition {
         return known;
     }
 
-    /** What clients wrote and read; null if they did not. */
+    /** Returns the traffic of clients, or null if there was none. */
     @Nullable
     ClientTraffic traffic() {
         return traffic;
     }
 
-    /** Goes on with what was counted before the partition was closed. */
+    /** Restores the counters of a partition that was closed. */
     void traffic(@Nullable ClientTraffic before) {
         traffic = before;
     }
 
-    /** Whether its log has left the memory, and no request waits here. */
+    /** Returns true if the log is unloaded and no request waits for it. */
     boolean isUnused() {
         return !log.isInMemory()
                 && readers.size() == 0
@@ -308,8 +308,8 @@ final class HostedPartition {
     }
 
     /**
-     * The high watermark rose from {@code before} to {@code now}. Returns how many bytes became visible by that: an estimate by offsets where it is still
-     * below the log's end. Rounded up, so that a reader never waits too long for it.
+     * Returns how many bytes became visible when the high watermark rose from {@code before} to {@code now}. Below the log
+     * end this is an estimate from the offsets. It is rounded up, so that no reader waits too long.
      */
     long becameVisible(long before, long now) {
         log.onHighWatermark(now);
@@ -322,7 +322,7 @@ final class HostedPartition {
         return bytes;
     }
 
-    /** Whether committed readers can see more than at the last call. */
+    /** Returns true if the last stable offset has changed since the last call. */
     boolean stableOffsetMoved() {
         if (!log.isOnline()) {
             return false;
@@ -331,14 +331,14 @@ final class HostedPartition {
         try {
             stable = log.lastStableOffset(leader.highWatermark());
         } catch (StorageException e) {
-            return false; // the log has to be loaded and cannot be: its next read reports that
+            return false; // the next read reports that the log cannot be loaded
         }
         boolean moved = stable != stableOffset;
         stableOffset = stable;
         return moved;
     }
 
-    /** What a reader gets that has read all there is. */
+    /** Returns the result for a reader that has reached the end. */
     Read.Result atEnd(Read request) {
         boolean committed = request.isolation() == Isolation.READ_COMMITTED;
         long highWatermark = leader.highWatermark();

@@ -59,7 +59,7 @@ final class HostedPartitions {
 
     private final Map<PartitionKey, ClientTraffic> trafficOfClosed = new HashMap<>();
 
-    /** Those that this node leads and others have, too. */
+    /** The partitions that this node leads and that have other replicas. */
     private final Set<HostedPartition> followed = new LinkedHashSet<>();
 
     /** The reads that wait at partitions that were never written. */
@@ -128,7 +128,7 @@ final class HostedPartitions {
         return byKey.values();
     }
 
-    /** The partition if it is open; null if it is not. */
+    /** Returns the partition, or null if it is not open. */
     @Nullable
     HostedPartition hosted(PartitionKey key) {
         return byKey.get(key);
@@ -145,13 +145,13 @@ final class HostedPartitions {
         return shardLog;
     }
 
-    /** The partition, opened if need be; null if it has no log here, which {@link #absence} explains. */
+    /** Returns the partition, and opens it if necessary. Returns null if it has no log here; see {@link #absence}. */
     @Nullable
     HostedPartition find(PartitionKey key, long nowMs) {
         return find(key, false, nowMs);
     }
 
-    /** As {@link #find}; creates the log of a partition that is to be here and has none. */
+    /** Like {@link #find}, but creates a missing log if the partition belongs on this node. */
     @Nullable
     HostedPartition findOrCreate(PartitionKey key, long nowMs) {
         return find(key, true, nowMs);
@@ -166,23 +166,23 @@ final class HostedPartitions {
         return hosted;
     }
 
-    /** Why {@link #findOrCreate} returned null. */
+    /** Returns the error after {@link #findOrCreate} has returned null. */
     Errors failure(PartitionKey key) {
         Errors absence = absence(key, -1);
         return absence == Errors.NONE ? Errors.KAFKA_STORAGE_ERROR : absence;
     }
 
     /**
-     * Why {@link #find} returned null.
+     * Returns the error after {@link #find} has returned null.
      *
-     * @param leaderEpoch that the client believes in, or -1
+     * @param leaderEpoch the epoch that the client expects, or -1
      * @return NONE if this node leads the partition, and nothing was ever written to it
      */
     Errors absence(PartitionKey key, int leaderEpoch) {
         return roles.absence(id(key), leaderEpoch);
     }
 
-    /** The leader epoch that the image has for a partition, or -1. */
+    /** Returns the partition's leader epoch in the image, or -1. */
     int leaderEpoch(PartitionKey key) {
         return roles.image()
                 .partition(key.topic(), key.partition())
@@ -190,12 +190,12 @@ final class HostedPartitions {
                 .orElse(-1);
     }
 
-    /** Where reads of a partition wait that was never written. They are answered when it gets a log, or another leader. */
+    /** Returns the wait list of a partition without a log. Its reads end when it gets a log or another leader. */
     WaitList awaitingLog(PartitionKey key) {
         return awaitingLog.computeIfAbsent(key, first -> new WaitList());
     }
 
-    /** The log of a partition, with its topic's current settings; null if it is not here. An unused log is neither opened nor loaded. */
+    /** Returns the log with its topic's current settings, or null. Does not open or load an unused log. */
     @Nullable
     PartitionLog logOf(PartitionKey key) {
         TopicImage topic = roles.image().topic(key.topicId()).orElse(null);
@@ -210,7 +210,7 @@ final class HostedPartitions {
         return log;
     }
 
-    /** Brings everything in line with the newest image. */
+    /** Applies the newest image. */
     void onImage(long nowMs) {
         ClusterImage image = metadata.image();
         if (image.version() > roles.image().version()) {
@@ -295,14 +295,14 @@ final class HostedPartitions {
         }
     }
 
-    /** What clients wrote and read since the process started; empty if they did not. */
+    /** Returns the traffic of clients since the process started, or empty if there was none. */
     Optional<DescribePartitions.Traffic> traffic(PartitionKey key) {
         HostedPartition hosted = byKey.get(key);
         return Optional.ofNullable(hosted == null ? trafficOfClosed.get(key) : hosted.traffic())
                 .map(ClientTraffic::sum);
     }
 
-    /** Something in a log is corrupt: it goes when an image says that it may. */
+    /** Marks a log as corrupt. It is deleted once an image allows that. */
     void foundCorrupt(PartitionKey key, long nowMs) {
         HostedPartition hosted = find(key, nowMs);
         if (hosted != null) {
@@ -310,32 +310,32 @@ final class HostedPartitions {
         }
     }
 
-    /** Whether the controller has to hear that a replica here has failed; see {@link ReplicaRoles#isToBeReported}. */
+    /** Returns true if a failed replica must be reported to the controller; see {@link ReplicaRoles#isToBeReported}. */
     boolean isToBeReported(PartitionKey key, boolean isReadable, boolean isCorrupt) {
         return roles.isToBeReported(id(key), isReadable, isCorrupt);
     }
 
-    /** Whether this node and another one are in sync, so that the other can go on alone. */
+    /** Returns true if the ISR has this node and another one, which could continue alone. */
     boolean isInSyncWithOthers(PartitionKey key) {
         return roles.isInSyncWithOthers(id(key));
     }
 
-    /** The broker epoch of this start of the node, or -1 while the image does not know it. */
+    /** Returns the broker epoch of this process, or -1 until the image has its registration. */
     long brokerEpoch() {
         return roles.brokerEpoch();
     }
 
-    /** A log starts later than before. */
+    /** Call this when a log's start offset has advanced. */
     void onLogChanged(HostedPartition partition, long nowMs) {
         leaders.onLogChanged(partition, nowMs);
     }
 
-    /** What is to be here and is not, since its log could not be made: the disk is full, or failed. */
+    /** Returns the partitions whose log could not be created, because the disk is full or has failed. */
     Set<TopicIdPartition> unopened() {
         return roles.unopened();
     }
 
-    /** Tries again what could not be opened, and lets the machines of leaders that have followers look at the clock. */
+    /** Retries failed opens, and lets leaders check their followers for lag. */
     void tick(long nowMs) {
         runner.feed(new RoleEvent.Ticked(), nowMs);
         for (HostedPartition hosted : followed) {
@@ -343,7 +343,7 @@ final class HostedPartitions {
         }
     }
 
-    /** Answers every read that waits; the shard stops. */
+    /** Responds to all waiting reads, because the shard stops. */
     void wakeAll() {
         byKey.values().forEach(partition -> reads.wake(partition.readers()));
         awaitingLog.values().forEach(reads::wake);
@@ -466,7 +466,7 @@ final class HostedPartitions {
         lastElectionMs = nowMs;
     }
 
-    /** When a partition of this shard last began a leader epoch here. */
+    /** Returns when this shard last became the leader of a partition. */
     long lastElectionMs() {
         return lastElectionMs;
     }

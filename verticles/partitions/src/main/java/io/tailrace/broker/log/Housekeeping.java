@@ -28,7 +28,7 @@ final class Housekeeping {
 
     private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);
 
-    /** How often the log's own small chores are looked at. */
+    /** The interval of the logs' periodic work. */
     static final long CLEAN_UP_MS = 2_000;
 
     private final HostedPartitions partitions;
@@ -36,7 +36,7 @@ final class Housekeeping {
     private final Runnable onLogLost;
     private final long retentionCheckMs;
 
-    /** One for the node: deleting is no hurry, and its disk has other things to do. */
+    /** All shards share one thread, because deletions are not urgent and compete with appends for the disk. */
     private final WorkerExecutor removalThread;
 
     private final ArrayDeque<PartitionKey> round = new ArrayDeque<>();
@@ -69,7 +69,7 @@ final class Housekeeping {
         this.nextRoundMs = nowMs + Math.min(retentionCheckMs, 30_000);
     }
 
-    /** To be called every {@link #CLEAN_UP_MS}. */
+    /** Call this every {@link #CLEAN_UP_MS}. */
     void tick(Context shard, long nowMs) {
         if (nowMs >= nextRoundMs && round.isEmpty()) {
             nextRoundMs = nowMs + retentionCheckMs;
@@ -139,22 +139,22 @@ final class Housekeeping {
         }
     }
 
-    /** What is left is left to the next start. */
+    /** Stops the work. The next start does the rest. */
     void stop() {
         stopping = true;
     }
 
-    /** Whether a next piece waits for its turn, or files are being removed. */
+    /** Returns true while a step is queued, or files are being deleted. */
     boolean isBusy() {
         return busy || removing;
     }
 
-    /** To be waited for, once nothing is {@linkplain #isBusy busy}. */
+    /** Call this once {@link #isBusy} returns false. */
     Future<?> close() {
         return removalThread.close();
     }
 
-    /** One small piece; true if there is more. */
+    /** Runs one small step. Returns true if more work remains. */
     private boolean work(long nowMs) {
         if (partitions.shardLog().recoverNext(this::unrecoverable)) {
             return true;
@@ -190,7 +190,7 @@ final class Housekeeping {
             return;
         }
         if (mayBeDirty) {
-            // Loads it: the cleaner looks at what is in memory.
+            // Loads the log, because the cleaner sees only loaded logs.
             partition.log().dirtyRatio(partition.leader().highWatermark(), nowMs);
         }
         if (mayBeOld) {

@@ -27,7 +27,7 @@ final class LogConfigs {
     private final Map<Uuid, Parsed> byTopic = new HashMap<>();
     private Map<String, Map<String, String>> brokerConfigs = Map.of();
 
-    /** @param layers what topics inherit from this node, as an image has it */
+    /** @param layers returns the settings that topics inherit on this node */
     LogConfigs(Function<ClusterImage, ConfigLayers> layers, boolean hasRemoteStore) {
         this.layers = layers;
         this.hasRemoteStore = hasRemoteStore;
@@ -65,7 +65,7 @@ final class LogConfigs {
                 : config;
     }
 
-    /** The topic is deleted. */
+    /** Drops the cached settings of a deleted topic. */
     void forget(Uuid topicId) {
         byTopic.remove(topicId);
     }

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 
-/** The questions a shard answers from what it has, at once. */
+/** Serves the requests that a shard can answer without waiting. */
 final class Lookups {
 
     private static final ListOffsets.Result UNKNOWN_TIMESTAMP = ListOffsets.Result.refused(Errors.UNSUPPORTED_VERSION);
@@ -44,7 +44,7 @@ final class Lookups {
         return new ListOffsets.Reply(results);
     }
 
-    /** @param place of the part in its request */
+    /** @param place the index of the part in its request */
     ListOffsets.Result offset(ListOffsets.Part part, Isolation isolation, int place, long nowMs) {
         partitions.shardLog().makeRoom(place);
         HostedPartition partition = partitions.find(part.partition(), nowMs);
@@ -59,7 +59,7 @@ final class Lookups {
                 : ListOffsets.Result.refused(error);
     }
 
-    /** Of a partition that has no log if {@code absence} is NONE: nothing was ever written to it. */
+    /** Returns the result for a partition without a log. If {@code absence} is NONE, it was never written. */
     private ListOffsets.Result absent(ListOffsets.Part part, Errors absence) {
         long timestamp = part.timestamp();
         if (absence != Errors.NONE) {
@@ -80,7 +80,7 @@ final class Lookups {
                 || timestamp == ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP;
     }
 
-    /** Whether it is a time, or stands for something. */
+    /** Returns true for a time, and for the special timestamps that {@link #absent} answers without an offset. */
     private static boolean isKnown(long timestamp) {
         return isSearch(timestamp) || isTiered(timestamp);
     }
@@ -164,7 +164,7 @@ final class Lookups {
         return new FindEpochEnds.Reply(results);
     }
 
-    /** As an empty log has it. */
+    /** Returns the result of an empty log. */
     private FindEpochEnds.Result absent(FindEpochEnds.Part part, Errors absence) {
         boolean isKnown = part.epoch() >= 0 && part.epoch() <= partitions.leaderEpoch(part.partition());
         return absence == Errors.NONE && isKnown
@@ -177,7 +177,7 @@ final class Lookups {
         return new FindEpochEnds.Result(Errors.NONE, end.epoch(), end.endOffset());
     }
 
-    /** A log is loaded by its first use, and may turn out to be unreadable then. */
+    /** Runs a look-up, and returns {@code offline} if the log fails to load. */
     private static <R> R online(Supplier<R> lookup, R offline) {
         try {
             return lookup.get();
@@ -186,7 +186,7 @@ final class Lookups {
         }
     }
 
-    /** Says so where a log is not to be written here, or not yet: later the append might pass, and its transaction would be unknown. */
+    /** Rejects partitions that this node does not lead yet. Otherwise a later append could succeed with an unverified transaction. */
     BeginVerification.Reply beginVerification(BeginVerification request, long nowMs) {
         List<BeginVerification.Start> starts = new ArrayList<>(request.parts().size());
         for (BeginVerification.Part part : request.parts()) {

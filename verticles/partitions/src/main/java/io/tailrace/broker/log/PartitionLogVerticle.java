@@ -265,7 +265,7 @@ public final class PartitionLogVerticle extends VerticleBase {
         goOn();
     }
 
-    /** Whether too many logs are in memory. The turn then ends early, so that logs can be written and unloaded. */
+    /** Returns true if too many logs are in memory. The turn then ends early, so that logs can be written and unloaded. */
     private boolean isCrowded() {
         return !stopping && partitions.shardLog().isCrowded();
     }

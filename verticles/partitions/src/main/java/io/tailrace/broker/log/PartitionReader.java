@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class PartitionReader {
 
     /**
-     * What a follower is given of one partition counts as so many bytes at least: with a full answer of the smallest batches it had to load ten thousands of logs
-     * at once.
+     * Each partition in a response to a follower counts as at least this size. Otherwise a response of tiny batches would
+     * make the follower load tens of thousands of logs at once.
      */
     private static final int LEAST_BYTES_OF_COPY = 1_024;
 
@@ -36,7 +36,7 @@ final class PartitionReader {
     private final ReplicaWindows windows;
 
     /**
-     * @param inTouch whether the controller has heard of this node just now; else another may lead what this one leads, and have more
+     * @param inTouch returns true if the controller has just accepted a heartbeat; otherwise another node may lead by now
      * @param followersServe whether consumers read from followers, so that the high watermark sent to each follower matters
      */
     PartitionReader(ShardLog shardLog, BooleanSupplier inTouch, boolean followersServe, ReplicaWindows windows) {
@@ -98,7 +98,7 @@ final class PartitionReader {
         if (partition.isMirrored() && request.follower() == null && part.fetchOffset() > log.logEndOffset()) {
             return new ReadVerdict.Refused(Errors.OFFSET_NOT_AVAILABLE); // the source may have it
         }
-        // The leader that sent a consumer to this follower has more than the follower; it will come.
+        // The leader has redirected the consumer to this follower, which has not copied the offset yet.
         return part.fetchOffset() <= log.logEndOffset() || follows
                 ? ReadVerdict.Served.FROM_THE_LOG
                 : beyondTheEnd(request.follower() != null);
@@ -113,7 +113,7 @@ final class PartitionReader {
                 isReplica || inTouch.getAsBoolean() ? Errors.OFFSET_OUT_OF_RANGE : Errors.NOT_LEADER_OR_FOLLOWER);
     }
 
-    /** @param absence why the partition is not open; NONE if it was never written, and is as good as empty */
+    /** @param absence the reason why the partition is not open; NONE if it was never written, and so is empty */
     ReadVerdict judgeAbsent(Read.Part part, Errors absence) {
         if (absence != Errors.NONE) {
             return new ReadVerdict.Refused(absence);
@@ -124,7 +124,7 @@ final class PartitionReader {
         return part.fetchOffset() == 0 ? ReadVerdict.Served.WITHOUT_A_LOG : beyondTheEnd(false);
     }
 
-    /** An estimate of what the partition has for this reader, at most what the reader wants of it. */
+    /** Estimates the bytes that the reader can get from the partition, up to its limit. */
     long availableBytes(HostedPartition partition, Read.Part part, Isolation isolation) {
         try {
             long end = visibleEnd(partition, isolation);
@@ -139,7 +139,7 @@ final class PartitionReader {
             double share = (double) (end - part.fetchOffset()) / records;
             return Math.max(1, Math.min(part.maxBytes(), (long) (share * log.sizeBytes())));
         } catch (StorageException offline) {
-            return Integer.MAX_VALUE; // the reader is to hear of it at once
+            return Integer.MAX_VALUE; // so that the reader gets the error without waiting
         }
     }
 

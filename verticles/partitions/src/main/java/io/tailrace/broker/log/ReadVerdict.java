@@ -4,16 +4,16 @@ package io.tailrace.broker.log;
 import io.tailrace.cluster.bus.Read;
 import org.apache.kafka.common.protocol.Errors;
 
-/** What a fetch gets from one partition, as far as it is known without a look at the records. */
+/** The outcome of a fetch for one partition, as far as it is known before records are read. */
 sealed interface ReadVerdict {
 
-    /** An error; the reader hears of it at once. */
+    /** An error, which is returned without waiting. */
     record Refused(Errors error) implements ReadVerdict {}
 
-    /** The reader's log has records that this one has not (KIP-595); the reader hears of it at once. */
+    /** The reader's log has diverged from this one (KIP-595). This is returned without waiting. */
     record Diverged(Read.Divergence from) implements ReadVerdict {}
 
-    /** Records, or nothing if the reader has all there is. */
+    /** Records, or none if the reader is at the end. */
     enum Served implements ReadVerdict {
         FROM_THE_LOG,
         /** The offset lies below the local log of a tiered partition. */

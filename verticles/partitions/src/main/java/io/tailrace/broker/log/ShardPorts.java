@@ -16,10 +16,10 @@ import org.apache.kafka.common.Uuid;
 /**
  * What a log shard needs from the node around it.
  *
- * @param incarnationId drawn by this process: an image that does not know it speaks of an earlier start of the node
- * @param inTouch whether the controller has heard of this node just now, so that it knows what it leads
- * @param layers what topics inherit from this node, as an image has it
- * @param meters where it counts
+ * @param incarnationId identifies this process. An image without it describes an earlier start of the node
+ * @param inTouch returns true if the controller has just accepted a heartbeat, so that the node's leaderships are current
+ * @param layers returns the settings that topics inherit on this node
+ * @param meters the shard's metrics
  * @param onLogLost called from a shard's thread when a log went offline: acknowledged records may be missing from this node's
  *     disks
  * @param onBroken called from a shard's thread, with the reason, when the node must stop: no log directory is left, or the shard
