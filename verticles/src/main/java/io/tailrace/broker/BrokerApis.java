@@ -117,7 +117,7 @@ final class BrokerApis {
             Optional<AuditLog> audit,
             NodeMetrics metrics,
             SchemaLookup schemas,
-            CommandConfigsApi.Resource backup) {
+            List<CommandConfigsApi.Resource> resources) {
         Authorizer authorizer =
                 audit.map(log -> log.watch(gatekeeper.authorizer())).orElseGet(gatekeeper::authorizer);
         MetadataView view = metadata.view();
@@ -157,7 +157,7 @@ final class BrokerApis {
                 config.cluster().secret());
         NodeMirror mirror = NodeMirror.start(vertx, bus, own, metrics.registry());
         apis.replaceAll(api -> CommandConfigsApi.around(api, mirror, authorizer));
-        apis.replaceAll(api -> CommandConfigsApi.around(api, backup, authorizer));
+        resources.forEach(resource -> apis.replaceAll(api -> CommandConfigsApi.around(api, resource, authorizer)));
         audit.ifPresent(log -> apis.replaceAll(log::watch));
         return ApiRegistry.of(
                 apis,

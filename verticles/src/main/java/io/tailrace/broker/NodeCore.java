@@ -128,8 +128,7 @@ public final class NodeCore {
         this.nodes = new NodeApis(config.node().id(), bus, calls);
         this.schemas = RegistryDeployment.of(vertx, config, bus, metadata, calls);
         this.backup = new BackupDeployment(vertx, config, bus, metadata, nodes);
-        this.tiering =
-                new TieringDeployment(vertx, config, links, bus, metadata, directories.disk(), metrics.registry());
+        this.tiering = new TieringDeployment(vertx, config, links, bus, metadata, directories.disk(), metrics);
     }
 
     /** Returns the components in the order of their start. Each may use those before it. */
@@ -324,8 +323,18 @@ public final class NodeCore {
     }
 
     private Future<?> startApis() {
-        ApiRegistry created =
-                BrokerApis.of(vertx, config, bus, metadata, live, nodes, gatekeeper, audit, metrics, schemas, backup);
+        ApiRegistry created = BrokerApis.of(
+                vertx,
+                config,
+                bus,
+                metadata,
+                live,
+                nodes,
+                gatekeeper,
+                audit,
+                metrics,
+                schemas,
+                List.of(backup, tiering));
         apis = created;
         return vertx.deployVerticle(new ApiCallVerticle(bus, created));
     }

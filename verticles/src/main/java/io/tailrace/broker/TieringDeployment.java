@@ -1,27 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
-import io.micrometer.core.instrument.MeterRegistry;
+import io.tailrace.broker.api.config.CommandConfigsApi;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.RemoteStorageKeys;
 import io.tailrace.broker.log.RemoteStore;
+import io.tailrace.broker.log.SyncPriority;
+import io.tailrace.broker.metrics.NodeMetrics;
 import io.tailrace.broker.metrics.RemoteStorageMeters;
 import io.tailrace.broker.tiered.RemoteReader;
 import io.tailrace.broker.tiered.TieringPorts;
 import io.tailrace.broker.tiered.TieringRules;
 import io.tailrace.broker.tiered.TieringStatus;
 import io.tailrace.broker.tiered.TieringVerticle;
+import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.log.disk.Disk;
+import io.tailrace.protocol.TieringReport;
 import io.vertx.core.DeploymentOptions;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.protocol.Errors;
 
 /** Puts the tiered storage of a node together. Without {@code remote.storage.to} it starts nothing. */
-final class TieringDeployment {
+final class TieringDeployment implements CommandConfigsApi.Resource {
     private final Vertx vertx;
     private final TieringStatus status = new TieringStatus();
+    private final Optional<TieringRules> rules;
     private final Optional<RemoteReader> reader;
     private final Optional<TieringVerticle> tiering;
 
@@ -32,10 +44,10 @@ final class TieringDeployment {
             Bus bus,
             NodeMetadata metadata,
             Disk disk,
-            MeterRegistry meters) {
+            NodeMetrics metrics) {
         this.vertx = vertx;
-        RemoteStorageMeters.register(meters, status);
-        Optional<TieringRules> rules = RemoteStorageKeys.of(config);
+        RemoteStorageMeters.register(metrics.registry(), status);
+        this.rules = RemoteStorageKeys.of(config);
         this.reader = rules.map(
                 it -> new RemoteReader(it, () -> links.remoteStore(vertx, it), metadata.view(), disk, status));
         this.tiering = rules.map(it -> new TieringVerticle(
@@ -47,6 +59,7 @@ final class TieringDeployment {
                         metadata.controller(),
                         metadata.properties()::layers,
                         () -> links.remoteStore(vertx, it),
+                        new SyncPriority(metrics.logs()),
                         status)));
     }
 
@@ -56,7 +69,7 @@ final class TieringDeployment {
     }
 
     List<String> problems() {
-        return status.problems();
+        return status.problems(false);
     }
 
     Component downloads() {
@@ -67,5 +80,25 @@ final class TieringDeployment {
     Component uploads() {
         return Component.verticle("tiering", vertx, tiering::orElseThrow, new DeploymentOptions())
                 .onlyIf(tiering.isPresent());
+    }
+
+    @Override
+    public byte type() {
+        return TieringReport.RESOURCE_TYPE;
+    }
+
+    @Override
+    public Future<DescribeConfigsResponseData> describe(DescribeConfigsRequestData request, boolean isFromNode) {
+        Map<String, String> rows = rules.map(
+                        it -> TieringReport.rows(it.address().toString(), status.topics(), status.problems(true)))
+                .orElse(Map.of());
+        return Future.succeededFuture(CommandConfigsApi.described(request, Outcome.ok(), rows.entrySet()));
+    }
+
+    @Override
+    public Future<IncrementalAlterConfigsResponseData> command(
+            IncrementalAlterConfigsRequestData request, boolean isFromNode) {
+        return Future.succeededFuture(CommandConfigsApi.reported(
+                request, Outcome.refused(Errors.INVALID_REQUEST, "Tiered storage has no commands.")));
     }
 }

@@ -72,6 +72,7 @@ public record CommandLine(
             "reassignments",
             "mirror",
             "backup",
+            "tiering",
             "profiles",
             "completion",
             "demo");
@@ -105,6 +106,7 @@ public record CommandLine(
             case "profiles", "profile" -> Profiles.verbs();
             case "completion" -> CompletionCommand.verbs();
             case "backup", "backups" -> BackupVerbs.backup();
+            case "tiering" -> TieringVerbs.verbs();
             case "restore" -> BackupVerbs.restore();
             case "demo" -> Demo.verbs();
             default -> List.of();

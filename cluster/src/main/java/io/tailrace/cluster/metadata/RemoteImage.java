@@ -29,8 +29,10 @@ public record RemoteImage(Optional<Uuid> storeId, Map<Uuid, Map<Integer, RemoteL
         return value != null && Boolean.parseBoolean(value.strip());
     }
 
-    /** A topic that a mirror or a restore still fills is not tiered yet, because its log may be replaced. */
+    /** A topic that a mirror still fills is not tiered yet, because its log may be truncated. A restore only appends. */
     public static boolean isTiered(TopicImage topic) {
-        return isEnabled(topic.configs()) && !MirrorState.follows(topic);
+        return isEnabled(topic.configs())
+                && (!MirrorState.follows(topic)
+                        || MirrorState.of(topic).filter(MirrorState::isRestore).isPresent());
     }
 }

@@ -94,7 +94,7 @@ public record Backups(Path place) {
     }
 
     /** Runs a command that talks to a cluster, and returns what it prints and its exit code. */
-    static String command(BrokerFixture node, String... words) {
+    public static String command(BrokerFixture node, String... words) {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(printed, true, UTF_8);
         OptionalInt code = new CommandLine(Map.of("restore", ""), () -> "", InputStream.nullInputStream(), out, out)

@@ -76,6 +76,14 @@ final class TieredClusterIT {
             write(nodes[0], EVENTS, 0, 61);
             awaitLocalStart(admin, EVENTS, 60);
 
+            assertThat(admin.describeLogDirs(List.of(1))
+                            .allDescriptions()
+                            .get()
+                            .get(1)
+                            .values())
+                    .as("the size that tailrace scale counts")
+                    .allMatch(it -> it.replicaInfos().get(EVENTS).size() < 2_000);
+
             move(admin, 2);
             assertThat(dir.resolve("node2/events-0/00000000000000000060.log")).exists();
             assertThat(Tiers.get(nodes[1], "metrics")).contains("tailrace_remote_downloaded_bytes_total 0");
@@ -88,6 +96,11 @@ final class TieredClusterIT {
             start(1);
             eventually(() -> assertThat(partition(admin).isr()).hasSize(2));
             assertThat(read(nodes[0], EVENTS)).isEqualTo(numbers(0, 91));
+
+            assertThat(read(nodes[0], EVENTS, "client.rack", "rack-1")).isEqualTo(numbers(0, 91));
+            assertThat(Tiers.get(nodes[0], "metrics"))
+                    .as("the follower's downloads")
+                    .containsPattern("tailrace_remote_downloaded_bytes_total [1-9]");
         }
     }
 
@@ -140,6 +153,10 @@ final class TieredClusterIT {
                         "the secret of the tests",
                         "controller.quorum.bootstrap.servers",
                         String.join(",", addresses),
+                        "broker.rack",
+                        "rack-" + id,
+                        "replica.selector.class",
+                        "org.apache.kafka.common.replica.RackAwareReplicaSelector",
                         "controlled.shutdown.wait.ms",
                         "0"));
     }

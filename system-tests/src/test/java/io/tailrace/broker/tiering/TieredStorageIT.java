@@ -15,6 +15,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.backups.Backups;
+import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.log.TopicSettings;
 import java.io.IOException;
 import java.net.URI;
@@ -285,6 +286,9 @@ final class TieredStorageIT {
                     .containsPattern("tailrace_remote_errors_total\\{operation=\"upload\"} [1-9]")
                     .containsPattern("tailrace_remote_upload_lag_bytes [1-9]"));
             assertThat(Tiers.get(node, "readyz")).startsWith("ok, but").contains("cannot upload to the remote store");
+            assertThat(Backups.command(node, "tiering", "status"))
+                    .contains("Problem: node 1: cannot upload to the remote store", "events-0", "must be mounted")
+                    .endsWith("exit 1");
             assertThat(store).doesNotExist();
             assertThat(offset(admin, events, OffsetSpec.earliestLocal())).isEqualTo(9);
             try (KafkaConsumer<byte[], byte[]> consumer = node.consumer(events, "auto.offset.reset", "none")) {
@@ -299,6 +303,11 @@ final class TieredStorageIT {
                 assertThat(BrokerFixture.poll(consumer, 31)).map(Tiers::number).isEqualTo(numbers(0, 31));
             }
             awaitLocalStart(admin, events, 30);
+            eventually(() -> assertThat(Backups.command(node, "tiering", "status"))
+                    .containsPattern("events +32160 +0 +0 +0")
+                    .endsWith("exit 0"));
+            assertThat(Tiers.get(node, "v1/admin/tiering")).contains("\"bytes\":32160", "\"problems\":[]");
+            assertThat(Tiers.get(node, "v1/admin/topics/events")).contains("\"remoteBytes\":32160");
         }
     }
 
@@ -331,6 +340,17 @@ final class TieredStorageIT {
             awaitLocalStart(admin, events, 30);
             assertThat(read(node, events)).isEqualTo(numbers(0, 35));
         }
+
+        Path small = dir.resolve("small");
+        String printed = backups.restore(small, "--at", point.toString(), "--skip-tiered");
+        String command = printed.replaceFirst("(?s).*run: tailrace (restore topic [^\\n]*).*", "$1");
+        assertThat(small.resolve("events-0")).doesNotExist();
+        try (BrokerFixture node = BrokerFixture.start(small, tiers.settings(backups.settings()));
+                Admin admin = node.admin()) {
+            assertThat(Backups.command(node, command.split(" "))).endsWith("exit 0");
+            awaitLocalStart(admin, events, 1);
+            assertThat(read(node, events)).isEqualTo(numbers(0, 31));
+        }
     }
 
     @Test
@@ -343,6 +363,58 @@ final class TieredStorageIT {
             write(node, events, 0, 10);
             awaitLocalStart(admin, events, 9);
             assertThat(read(node, events)).isEqualTo(numbers(0, 10));
+        }
+    }
+
+    /** Aiven's issue 521. At one byte a second, the first object takes the budget of an hour. */
+    @Test
+    void uploadsKeepToTheirRate() throws Exception {
+        try (BrokerFixture node = start("remote.log.manager.copy.max.bytes.per.second", "1");
+                Admin admin = node.admin()) {
+            TopicPartition events = node.topic("events", 1, topicSettings());
+            write(node, events, 0, 10);
+
+            eventually(() -> assertThat(Backups.command(node, "tiering", "status"))
+                    .containsPattern("events +3216 +6432 +([3-9]|\\d\\d)"));
+            assertThat(tiers.objects(Tiers.topicId(admin, events))).hasSize(1);
+        }
+    }
+
+    @Test
+    void aMirrorCopiesTheRemotePart() throws Exception {
+        try (BrokerFixture source = start();
+                Admin admin = source.admin();
+                BrokerFixture target =
+                        BrokerFixture.start(dir.resolve("target"), "offsets.topic.num.partitions", "1")) {
+            TopicPartition events = source.topic("events", 1, topicSettings());
+            write(source, events, 0, 31);
+            awaitLocalStart(admin, events, 30);
+
+            assertThat(Backups.command(target, "mirror", source.address())).endsWith("exit 0");
+
+            try (Admin copy = target.admin()) {
+                eventually(() ->
+                        assertThat(offset(copy, events, OffsetSpec.latest())).isEqualTo(31));
+            }
+            assertThat(read(target, events)).isEqualTo(numbers(0, 31));
+        }
+    }
+
+    /** The store has none of the objects, so a start that needed one would fail. */
+    @Test
+    void aNodeStartsWithOneHundredTerabytesWithoutReadingTheStore() throws Exception {
+        RemoteLog log = LargeStore.prepare(dir.resolve("data"));
+
+        assertThat(Files.size(dir.resolve("data/restored.metadata"))).isLessThan(200_000);
+        try (BrokerFixture node = start();
+                Admin admin = node.admin()) {
+            TopicPartition archive = new TopicPartition(LargeStore.TOPIC, 0);
+            write(node, archive, 0, 1);
+            node.restart();
+
+            assertThat(offset(admin, archive, OffsetSpec.earliest())).isZero();
+            assertThat(offset(admin, archive, OffsetSpec.latest())).isEqualTo(log.endOffset() + 1);
+            eventually(() -> assertThat(Backups.command(node, "tiering")).containsPattern("archive +1000\\d{11} "));
         }
     }
 }

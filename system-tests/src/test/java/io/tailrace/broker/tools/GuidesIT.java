@@ -17,7 +17,8 @@ final class GuidesIT {
         "migration.md,       Move a topic and its group",
         "schema-registry.md, Write and read records with a schema",
         "security.md,        Expose a broker safely",
-        "share-groups.md,    Two consumers on one partition"
+        "share-groups.md,    Two consumers on one partition",
+        "tiered-storage.md,  Tier a topic"
     })
     void theFirstExampleWorks(String page, String heading) throws Exception {
         try (Guide guide = Guide.open(page)) {

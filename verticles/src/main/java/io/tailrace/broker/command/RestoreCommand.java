@@ -80,6 +80,9 @@ final class RestoreCommand {
                 Option.flag(
                         "--no-retention",
                         "sets retention.ms and retention.bytes of all topics to -1, so that no record is deleted"),
+                Option.flag(
+                        "--skip-tiered",
+                        "leaves out tiered topics, which restore topic can then write to the remote store"),
                 Option.of(
                         "--skip-schema-ids",
                         "N",
@@ -132,7 +135,9 @@ final class RestoreCommand {
         int self = config.node().id();
         SortedSet<Integer> all = nodes(point, config);
         long nowMs = System.currentTimeMillis();
-        ClusterImage restored = RestoredCluster.of(point, all, nowMs);
+        ClusterImage whole = RestoredCluster.of(point, all, nowMs);
+        List<TopicImage> skipped = call.has("--skip-tiered") ? RestoreOptions.tieredTopics(whole) : List.of();
+        ClusterImage restored = RestoreOptions.without(whole, skipped);
         ClusterImage cluster = noRetention ? RestoreOptions.withoutRetention(restored) : restored;
         ConfigLayers layers =
                 ConfigLayers.of(cluster, self, ConfigSchema.of(KnownKeys.definition()), config.explicit());
@@ -143,7 +148,7 @@ final class RestoreCommand {
         out.flush();
         if (call.has("--dry-run")) {
             NodeRestore.Totals totals = NodeRestore.verify(point, any -> true);
-            report(totals.findings(), point, cluster, layers, out);
+            report(totals.findings(), point, cluster, skipped, layers, out);
             int missing = totals.findings().missing().size();
             if (missing > 0) {
                 throw new RefusedException(
@@ -164,7 +169,7 @@ final class RestoreCommand {
                 new NodeRestore.Destination(
                         self, config.storage().dirs(), config.metadata().dir(), layers),
                 choices);
-        report(totals.findings(), point, cluster, layers, out);
+        report(totals.findings(), point, cluster, skipped, layers, out);
         out.printf(
                 "Restored node %d%s: %d partitions with %s, and %d markers that abort open transactions.%n",
                 self,
@@ -181,6 +186,7 @@ final class RestoreCommand {
                     text(all),
                     (partial ? " --partial" : "")
                             + (noRetention ? " --no-retention" : "")
+                            + (skipped.isEmpty() ? "" : " --skip-tiered")
                             + " --skip-schema-ids " + choices.schemaIdsToSkip());
         } else {
             out.println("Start it with: tailrace start");
@@ -223,13 +229,22 @@ final class RestoreCommand {
     }
 
     private static void report(
-            Findings findings, RestorePoint point, ClusterImage cluster, ConfigLayers layers, PrintWriter out) {
+            Findings findings,
+            RestorePoint point,
+            ClusterImage cluster,
+            List<TopicImage> skipped,
+            ConfigLayers layers,
+            PrintWriter out) {
         findings.missing().forEach(line -> out.println("Missing: " + line));
         long nowMs = System.currentTimeMillis();
         List<String> expiring = new ArrayList<>();
         for (TopicImage old : new TreeMap<>(point.catalog().image().topics()).values()) {
             Optional<TopicImage> topic = cluster.topic(old.id());
-            if (topic.isEmpty() && !Topic.isInternal(old.name())) {
+            if (skipped.stream().anyMatch(it -> it.id().equals(old.id()))) {
+                out.printf(
+                        "Left out. Before clients start, run: tailrace restore topic %s --backup %s --at %s%n",
+                        old.name(), point.folder().name(), point.time());
+            } else if (topic.isEmpty() && !Topic.isInternal(old.name())) {
                 out.println("Warning: The topic " + old.name() + " is left out, because it was being restored itself.");
             }
             topic.map(it -> TopicConfigs.logConfig(layers, it.configs()).retention())

@@ -14,6 +14,7 @@ import io.tailrace.log.txn.AbortedTransaction;
 import io.tailrace.protocol.record.RecordBatchView;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -22,18 +23,37 @@ import java.util.Optional;
  * the last reference, also after a crash. Methods block.
  */
 record CachedBlock(SharedFile file, int recordBytes, int tableBytes) {
-    static CachedBlock write(Disk disk, Path path, byte[] batches) {
-        ByteBuffer table = RemoteBatches.tableOf(ByteBuffer.wrap(batches));
+    /** Writes each of the adjacent blocks to a file of its own. */
+    static List<CachedBlock> write(Disk disk, Path path, byte[] bytes, List<ObjectIndex.Block> blocks) {
+        List<CachedBlock> written = new ArrayList<>();
+        try {
+            for (ObjectIndex.Block block : blocks) {
+                int position = block.position() - blocks.getFirst().position();
+                written.add(write(
+                        disk,
+                        path,
+                        ByteBuffer.wrap(bytes, position, block.bytes()).slice()));
+            }
+        } catch (StorageException e) {
+            written.forEach(block -> block.file.release());
+            throw e;
+        }
+        return written;
+    }
+
+    private static CachedBlock write(Disk disk, Path path, ByteBuffer batches) {
+        int recordBytes = batches.remaining();
+        ByteBuffer table = RemoteBatches.tableOf(batches.duplicate());
         int tableBytes = table.remaining();
         DiskFile file = disk.open(path, Disk.OpenMode.TRUNCATE);
         try {
             disk.delete(path);
-            file.write(new ByteBuffer[] {ByteBuffer.wrap(batches), table}, 2, 0);
+            file.write(new ByteBuffer[] {batches, table}, 2, 0);
         } catch (StorageException e) {
             file.close();
             throw e;
         }
-        return new CachedBlock(new SharedFile(file), batches.length, tableBytes);
+        return new CachedBlock(new SharedFile(file), recordBytes, tableBytes);
     }
 
     /** Loads the batches into the page cache, and adds a reference for the result. */

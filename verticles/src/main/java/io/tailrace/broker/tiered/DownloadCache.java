@@ -21,7 +21,7 @@ final class DownloadCache<V> {
     private static final int MAX_PENDING = 256;
 
     /** No read-ahead begins while this many downloads are pending, so that it delays no reader for long. */
-    private static final int MAX_PENDING_FOR_READ_AHEAD = 16;
+    private static final int MAX_PENDING_FOR_READ_AHEAD = 48;
 
     private static final class Entry<V> {
         /** It has no context, so a listener gets the value before anything can evict it. */

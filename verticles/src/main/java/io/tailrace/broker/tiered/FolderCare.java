@@ -56,7 +56,10 @@ final class FolderCare {
             }
         } else if (nowMs >= nextCheckMs) {
             nextCheckMs = nowMs + CHECK_INTERVAL_MS;
-            run(TieringStatus.Operation.CHECK, inStore(storeId, ClusterFolder::check));
+            run(
+                    TieringStatus.Operation.CHECK,
+                    inStore(storeId, ClusterFolder::check)
+                            .onFailure(cause -> nextCheckMs = SteadyClock.nowMs() + RETRY_MS));
         } else if (isController && nowMs >= nextSweepMs) {
             nextSweepMs = nowMs + rules.sweepIntervalMs();
             run(TieringStatus.Operation.DELETE, sweep(storeId, image));
@@ -106,7 +109,8 @@ final class FolderCare {
 
     private void run(TieringStatus.Operation operation, Future<?> work) {
         isBusy = true;
-        work.onFailure(cause -> ports.status().failed(operation, rules.address(), cause))
+        work.onSuccess(done -> ports.status().succeeded(operation, rules.address()))
+                .onFailure(cause -> ports.status().failed(operation, rules.address(), cause))
                 .onComplete(done -> isBusy = false);
     }
 }

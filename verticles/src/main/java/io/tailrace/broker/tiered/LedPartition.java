@@ -16,10 +16,12 @@ import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.RemoteSpan;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.retention.RetainedSegment;
+import io.tailrace.protocol.TieringReport;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
@@ -93,10 +95,10 @@ final class LedPartition {
         }
     }
 
-    TieringStatus.Totals totals() {
+    TieringReport.Totals totals() {
         RemoteLog remote = remote();
         long lagMs = lagBytes == 0 ? 0 : SteadyClock.nowMs() - lastProgressMs;
-        return new TieringStatus.Totals(remote == null ? 0 : remote.bytes(), lagBytes, lagMs, missingObjects);
+        return new TieringReport.Totals(remote == null ? 0 : remote.bytes(), lagBytes, lagMs, missingObjects);
     }
 
     private @Nullable RemoteLog remote() {
@@ -209,6 +211,7 @@ final class LedPartition {
         ClusterImage image = ports.metadata().image();
         return inStore(folder -> new Sweep(folder, image).log(key))
                 .onSuccess(missing -> {
+                    ports.status().succeeded(TieringStatus.Operation.DELETE, key.topicPartition());
                     sweptStartOffset = remote.startOffset();
                     nextSweepMs = SteadyClock.nowMs() + services.rules().sweepIntervalMs();
                     RemoteLog now = remote(); // another leader may have deleted objects on purpose meanwhile
@@ -245,6 +248,7 @@ final class LedPartition {
                         : write(remote, read).andThen(written -> read.records().release()))
                 .compose(add -> change(add).onSuccess(added -> {
                     lastProgressMs = SteadyClock.nowMs();
+                    ports.status().succeeded(TieringStatus.Operation.UPLOAD, key.topicPartition());
                     ports.status().uploaded(add.object().bytes());
                     if (hasFailedUpload) {
                         hasFailedUpload = false;
@@ -264,14 +268,21 @@ final class LedPartition {
         long nonce = Uuid.randomUuid().getLeastSignificantBits();
         return services.throttle()
                 .apply(read.records().sizeBytes())
-                .compose(allowed ->
-                        inStore(folder -> new ObjectWriter(folder, LogFolder.of(key, remote), remote, leaderEpoch)
-                                .write(read.records(), read.aborted(), nonce, System.currentTimeMillis())))
+                .compose(allowed -> inStore(folder -> new ObjectWriter(
+                                folder, LogFolder.of(key, remote), remote, leaderEpoch, this::yieldToSyncs)
+                        .write(read.records(), read.aborted(), nonce, System.currentTimeMillis())))
                 .recover(cause -> cause instanceof StorageException it
                                 && it.kind() == StorageException.Kind.CORRUPT
                                 && isLeading()
                         ? ask(new FoundCorrupt(key)).transform(reported -> Future.failedFuture(cause))
                         : Future.failedFuture(cause));
+    }
+
+    private void yieldToSyncs(long readNanos) {
+        long pauseNanos = ports.priority().pauseNanos(readNanos);
+        if (pauseNanos > 0) {
+            LockSupport.parkNanos(pauseNanos);
+        }
     }
 
     /** Failures after the end of the epoch are expected. */

@@ -17,14 +17,16 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongConsumer;
 
 /**
  * Copies batches of a segment into one object, and reads it back. It blocks, and its thread must not be interrupted,
  * because that would close the segment's file.
  *
  * @param leaderEpoch the epoch in which this node leads
+ * @param afterRead gets the nanoseconds of each read of the segment, and pauses if producers need the disk
  */
-record ObjectWriter(ClusterFolder folder, LogFolder logFolder, RemoteLog log, int leaderEpoch) {
+record ObjectWriter(ClusterFolder folder, LogFolder logFolder, RemoteLog log, int leaderEpoch, LongConsumer afterRead) {
     /** A block has at most this size, or one batch. */
     static final int BLOCK_BYTES = 1 << 20;
 
@@ -48,7 +50,9 @@ record ObjectWriter(ClusterFolder folder, LogFolder logFolder, RemoteLog log, in
             for (int position = 0;
                     position < slice.sizeBytes();
                     position += blocks.getLast().bytes()) {
+                long startNanos = System.nanoTime();
                 ByteBuffer bytes = readBatches(slice, position, buffer);
+                afterRead.accept(System.nanoTime() - startNanos);
                 long maxTimestampMs = -1;
                 for (batch.over(bytes); batch.next(); endOffset = batch.nextOffset()) {
                     if (BatchChecks.integrity(batch) != BatchVerdict.VALID || batch.baseOffset() < endOffset) {

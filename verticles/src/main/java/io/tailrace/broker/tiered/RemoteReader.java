@@ -16,6 +16,8 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -24,7 +26,14 @@ import java.util.function.Supplier;
 /** Reads remote logs through a cache of indexes in memory, and one of blocks on disk. All state belongs to its event loop. */
 public final class RemoteReader extends VerticleBase implements RemoteStore {
     private static final int THREADS = 8;
-    private static final int READ_AHEAD_BLOCKS = 8;
+
+    /** The read-ahead doubles with each block that is read in sequence, up to this number of blocks. */
+    private static final int MAX_READ_AHEAD_BLOCKS = 32;
+
+    /** The rate of a store with a high latency depends on the bytes in flight. */
+    private static final int BLOCKS_PER_REQUEST = 4;
+
+    private static final int MAX_SEQUENCES = 1_024;
 
     /** Counts encoded bytes; decoded indexes take about three times as much. */
     private static final int INDEX_CACHE_BYTES = 4 << 20;
@@ -44,6 +53,10 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
     private final DownloadCache<ObjectIndex> indexes = new DownloadCache<>(INDEX_CACHE_BYTES, evicted -> {});
     private final DownloadCache<List<RemoteSpan>> groups = new DownloadCache<>(INDEX_CACHE_BYTES, evicted -> {});
     private final DownloadCache<CachedBlock> blocks;
+
+    /** The read-ahead of each sequential reader, by the folder and offset at which it continues. */
+    private final LinkedHashMap<String, Integer> sequences = new LinkedHashMap<>();
+
     private StoreThreads threads;
     private long nextFile;
 
@@ -76,22 +89,59 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
         return onContext(
                 partition, () -> find(folder, log, offset, Long.MIN_VALUE).compose(found -> {
                     Place place = found.orElseThrow();
-                    boolean isSequential = blocks.contains(place.name());
                     Future<RemoteBatches> batches =
                             use(place, block -> block.open(place.index().aborted()));
-                    readAhead(folder, log, place.block().endOffset(), isSequential ? READ_AHEAD_BLOCKS : 1);
+                    long next = place.block().endOffset();
+                    int count = Math.min(
+                            MAX_READ_AHEAD_BLOCKS, 2 * sequences.getOrDefault(folder.name() + "@" + offset, 0));
+                    sequences.putLast(folder.name() + "@" + next, Math.max(1, count));
+                    if (sequences.size() > MAX_SEQUENCES) {
+                        sequences.pollFirstEntry();
+                    }
+                    readAhead(folder, log, next, Math.max(1, count));
                     return batches;
                 }));
     }
 
-    /** A failure is left to the reader that needs the block. */
+    /** Requests end at fixed blocks, so that a window that moves by one block does not fetch them one by one. */
     private void readAhead(LogFolder folder, RemoteLog log, long offset, int count) {
         find(folder, log, offset, Long.MIN_VALUE)
-                .onSuccess(found -> found.ifPresent(place -> {
-                    if (blocks.readAhead(place.name(), place.block().bytes(), () -> download(place)) && count > 1) {
-                        readAhead(folder, log, place.block().endOffset(), count - 1);
+                .onSuccess(found -> found.ifPresent(first -> {
+                    List<ObjectIndex.Block> all = first.index().blocks();
+                    int from = all.indexOf(first.block());
+                    int length = Math.min(
+                            all.size() - from, count == 1 ? 1 : BLOCKS_PER_REQUEST - from % BLOCKS_PER_REQUEST);
+                    List<ObjectIndex.Block> request = all.subList(from, from + length);
+                    if (readAhead(first, request) && count > length) {
+                        readAhead(folder, log, request.getLast().endOffset(), Math.max(2, count - length));
                     }
                 }));
+    }
+
+    /** Returns false if the cache has no more room. A failure is left to the reader that needs the block. */
+    private boolean readAhead(Place first, List<ObjectIndex.Block> adjacent) {
+        List<ObjectIndex.Block> wanted = new ArrayList<>();
+        Promise<List<CachedBlock>> downloaded = Promise.promise();
+        boolean hasRoom = true;
+        for (ObjectIndex.Block block : adjacent) {
+            String name = new Place(first.object(), first.index(), block).name();
+            int index = wanted.size();
+            if (blocks.contains(name)) {
+                if (index > 0) {
+                    break;
+                }
+            } else if (blocks.readAhead(
+                    name, block.bytes(), () -> downloaded.future().map(all -> all.get(index)))) {
+                wanted.add(block);
+            } else {
+                hasRoom = false;
+                break;
+            }
+        }
+        if (!wanted.isEmpty()) {
+            download(first.object(), wanted).onComplete(downloaded);
+        }
+        return hasRoom;
     }
 
     @Override
@@ -141,7 +191,8 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
 
     /** Runs work on a cached block, on a thread that never waits for the store. */
     private <T> Future<T> use(Place place, Function<CachedBlock, T> work) {
-        return blocks.get(place.name(), place.block().bytes(), () -> download(place))
+        return blocks.get(place.name(), place.block().bytes(), () -> download(place.object(), List.of(place.block()))
+                        .map(List::getFirst))
                 .compose(block -> {
                     block.file().retain();
                     return context.executeBlocking(() -> work.apply(block), false)
@@ -149,17 +200,16 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
                 });
     }
 
-    private Future<CachedBlock> download(Place place) {
+    private Future<List<CachedBlock>> download(String object, List<ObjectIndex.Block> adjacent) {
         Path file = rules.cacheDirectory().resolve("remote-block-" + nextFile++ + ".tmp");
-        ObjectIndex.Block block = place.block();
         return inStore(folder -> {
                     if (disk.usableBytes(rules.cacheDirectory()) < rules.minFreeBytes() / 2) {
                         throw new StorageException(
                                 Kind.NO_SPACE, rules.cacheDirectory() + " has no room for downloads");
                     }
-                    byte[] batches = folder.read(place.object(), List.of(block));
+                    byte[] batches = folder.read(object, adjacent);
                     status.downloaded(batches.length);
-                    return CachedBlock.write(disk, file, batches);
+                    return CachedBlock.write(disk, file, batches, adjacent);
                 })
                 .onFailure(cause -> {
                     if (cause instanceof StorageException it && it.kind() == Kind.NO_SPACE) {
@@ -177,6 +227,7 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
         context.runOnContext(begun -> Future.succeededFuture()
                 .compose(ready -> work.get())
                 .onFailure(cause -> status.failed(TieringStatus.Operation.DOWNLOAD, partition.topicPartition(), cause))
+                .onSuccess(read -> status.succeeded(TieringStatus.Operation.DOWNLOAD, partition.topicPartition()))
                 .onComplete(result));
         return result.future();
     }

@@ -4,6 +4,7 @@ package io.tailrace.broker.tiered;
 import io.tailrace.broker.backup.store.ObjectStore;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.controller.ControllerClient;
+import io.tailrace.broker.log.SyncPriority;
 import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerReply;
@@ -28,6 +29,7 @@ public record TieringPorts(
         ControllerClient controller,
         Function<ClusterImage, ConfigLayers> layers,
         Supplier<ObjectStore> stores,
+        SyncPriority priority,
         TieringStatus status) {
     private static final long CONTROLLER_TIMEOUT_MS = 10_000;
 

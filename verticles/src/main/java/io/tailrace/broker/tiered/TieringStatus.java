@@ -4,10 +4,13 @@ package io.tailrace.broker.tiered;
 import io.tailrace.broker.backup.store.Deadlines;
 import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.log.disk.StorageException;
+import io.tailrace.protocol.TieringReport.Totals;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,6 +22,8 @@ public final class TieringStatus {
 
     /** Longer than the time between two attempts at a store that hangs. */
     private static final long PROBLEM_MS = 120_000;
+
+    private static final int MAX_FAILURES = 1_000;
 
     /** The work that can fail. */
     public enum Operation {
@@ -34,34 +39,25 @@ public final class TieringStatus {
         }
     }
 
-    /**
-     * The sums over the partitions that this node leads.
-     *
-     * @param lagBytes the size of the segments that are due for upload
-     * @param lagMs the longest time for which a partition has had such segments, and has uploaded none
-     * @param missingObjects listed objects that the last sweeps did not find
-     */
-    public record Totals(long remoteBytes, long lagBytes, long lagMs, long missingObjects) {
-        static final Totals NONE = new Totals(0, 0, 0, 0);
-
-        Totals plus(Totals other) {
-            return new Totals(
-                    remoteBytes + other.remoteBytes,
-                    lagBytes + other.lagBytes,
-                    Math.max(lagMs, other.lagMs),
-                    missingObjects + other.missingObjects);
-        }
-    }
+    private record Failure(long atMs, String cause) {}
 
     private final AtomicLong uploadedBytes = new AtomicLong();
     private final AtomicLong downloadedBytes = new AtomicLong();
     private final Map<Operation, Long> errors = new EnumMap<>(Operation.class);
     private final Map<Operation, Long> warnedMs = new EnumMap<>(Operation.class);
-    private final Map<Operation, Long> failedMs = new EnumMap<>(Operation.class);
-    private volatile Totals totals = Totals.NONE;
 
+    /** The last failure of each partition or store that has not succeeded since, oldest first. */
+    private final Map<Operation, SequencedMap<Object, Failure>> failures = new EnumMap<>(Operation.class);
+
+    private volatile Map<String, Totals> topics = Map.of();
+
+    /** Returns the sums over the partitions that this node leads. */
     public Totals totals() {
-        return totals;
+        return topics.values().stream().reduce(Totals.NONE, Totals::plus);
+    }
+
+    public Map<String, Totals> topics() {
+        return topics;
     }
 
     public long uploadedBytes() {
@@ -76,23 +72,33 @@ public final class TieringStatus {
         return errors.getOrDefault(operation, 0L);
     }
 
-    /** Returns the recent problems as sentences. They are public, so only the log has their causes. */
-    public synchronized List<String> problems() {
+    /** @param withCauses false for the public, because a cause names the store and its objects */
+    public synchronized List<String> problems(boolean withCauses) {
         List<String> problems = new ArrayList<>();
-        failedMs.forEach((operation, atMs) -> {
-            long agoMs = SteadyClock.nowMs() - atMs;
-            if (agoMs < PROBLEM_MS) {
-                problems.add(operation.problem + " (last failure " + agoMs / 1_000 + " s ago)");
+        long nowMs = SteadyClock.nowMs();
+        failures.forEach((operation, bySubject) -> {
+            Map.Entry<Object, Failure> last = bySubject.lastEntry();
+            if (last != null && nowMs - last.getValue().atMs < PROBLEM_MS) {
+                problems.add(operation.problem + " (last failure " + (nowMs - last.getValue().atMs) / 1_000 + " s ago)"
+                        + (withCauses ? ": " + last.getKey() + ": " + last.getValue().cause : ""));
             }
         });
-        if (totals.missingObjects() > 0) {
-            problems.add("objects are missing from the remote store: " + totals.missingObjects());
+        long missing = totals().missingObjects();
+        if (missing > 0) {
+            problems.add("objects are missing from the remote store: " + missing);
         }
         return problems;
     }
 
-    void update(Totals now) {
-        totals = now;
+    void update(Map<String, Totals> byTopic) {
+        topics = byTopic;
+    }
+
+    synchronized void succeeded(Operation operation, Object subject) {
+        SequencedMap<Object, Failure> bySubject = failures.get(operation);
+        if (bySubject != null) {
+            bySubject.remove(subject);
+        }
     }
 
     void uploaded(long bytes) {
@@ -107,7 +113,11 @@ public final class TieringStatus {
     synchronized void failed(Operation operation, Object subject, Throwable cause) {
         errors.merge(operation, 1L, Long::sum);
         long nowMs = SteadyClock.nowMs();
-        failedMs.put(operation, nowMs);
+        SequencedMap<Object, Failure> bySubject = failures.computeIfAbsent(operation, first -> new LinkedHashMap<>());
+        bySubject.putLast(subject, new Failure(nowMs, Deadlines.reason(cause)));
+        if (bySubject.size() > MAX_FAILURES) {
+            bySubject.pollFirstEntry();
+        }
         Long lastMs = warnedMs.get(operation);
         if (cause instanceof RuntimeException && !(cause instanceof StorageException)) {
             LOG.error("{}: {}", subject, operation.problem, cause);

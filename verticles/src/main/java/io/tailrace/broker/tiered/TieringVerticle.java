@@ -10,6 +10,7 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.protocol.TieringReport;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import java.util.HashMap;
@@ -17,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -110,10 +112,9 @@ public final class TieringVerticle extends VerticleBase {
         before.values().forEach(preparations::remove);
         before.values().forEach(transfers::remove);
         led.values().forEach(preparations::add);
-        ports.status()
-                .update(led.values().stream()
-                        .map(LedPartition::totals)
-                        .reduce(TieringStatus.Totals.NONE, TieringStatus.Totals::plus));
+        Map<String, TieringReport.Totals> byTopic = new TreeMap<>();
+        led.forEach((key, partition) -> byTopic.merge(key.topic(), partition.totals(), TieringReport.Totals::plus));
+        ports.status().update(byTopic);
     }
 
     private Future<?> prepare(LedPartition partition) {

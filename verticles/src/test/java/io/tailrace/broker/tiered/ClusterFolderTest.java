@@ -65,6 +65,7 @@ class ClusterFolderTest {
     @TempDir
     private Path dir;
 
+    private int pauses;
     private DirectoryStore store;
     private ClusterFolder folder;
     private RemoteLog log = RemoteLog.empty(2, 0);
@@ -106,6 +107,7 @@ class ClusterFolderTest {
                 .isNotEqualTo(isEncrypted);
         assertThat(folder.index(logFolder, span).aborted()).isEqualTo(aborted);
         assertThat(ByteBuffer.wrap(read(span))).isEqualTo(batch());
+        assertThat(pauses).as("chances to yield to syncs").isOne();
     }
 
     @ParameterizedTest
@@ -242,7 +244,8 @@ class ClusterFolderTest {
             segment.file().write(batch, 0);
             LogRead.Records records = new LogRead.Records(
                     List.of(new LogSlice.OfFile(segment, 0, bytes)), bytes, log.endOffset(), log.endOffset() + 2);
-            return new ObjectWriter(folder, logFolder, log, leaderEpoch).write(records, aborted, nonce, 0);
+            return new ObjectWriter(folder, logFolder, log, leaderEpoch, nanos -> pauses++)
+                    .write(records, aborted, nonce, 0);
         } finally {
             segment.release();
         }

@@ -18,6 +18,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.MirrorChange;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.protocol.BackupProtocol;
 import io.tailrace.protocol.record.RecordBatchView;
@@ -49,6 +50,8 @@ record TopicFilling(BackupDependencies services, FolderCache folders, Deadlines 
     private static final long FILL_TIMEOUT_MS = TimeUnit.DAYS.toMillis(1);
 
     private static final long APPEND_TIMEOUT_MS = 30_000;
+    private static final long SPACE_CHECK_MS = 1_000;
+    private static final long MAX_SPACE_WAIT_MS = 300_000;
     private static final short ACKS_ALL = -1;
 
     /** Finishes the restore of a topic, or throws. Runs on the controller's node. */
@@ -132,7 +135,11 @@ record TopicFilling(BackupDependencies services, FolderCache folders, Deadlines 
             RecordBatchView batch = new RecordBatchView().over(batches);
             while (batch.next()) {
                 if (batch.baseOffset() >= present) {
+                    boolean hasDeletedRecords = batch.baseOffset() < copy.start();
                     append(partition, leaderEpoch, batches.position(batch.position()));
+                    if (hasDeletedRecords) {
+                        align(partition, leaderEpoch, copy.start()); // before tiering uploads them
+                    }
                     break;
                 }
             }
@@ -158,13 +165,26 @@ record TopicFilling(BackupDependencies services, FolderCache folders, Deadlines 
         return result.endOffset();
     }
 
+    /** A tiered topic waits for its uploads to free the disk, because a new attempt would download everything again. */
     private void append(PartitionKey partition, int leaderEpoch, ByteBuffer batches) throws IOException {
-        Append append = new Append(
-                Append.Origin.MIRROR,
-                ACKS_ALL,
-                System.currentTimeMillis() + APPEND_TIMEOUT_MS,
-                List.of(new Append.Part(partition, leaderEpoch, batches.slice())));
-        require(partition, ask(partition, append).results().getFirst().error());
+        boolean isTiered = services.metadata()
+                .image()
+                .topic(partition.topicId())
+                .filter(RemoteImage::isTiered)
+                .isPresent();
+        for (long waitedMs = 0; ; waitedMs += SPACE_CHECK_MS) {
+            Append append = new Append(
+                    Append.Origin.MIRROR,
+                    ACKS_ALL,
+                    System.currentTimeMillis() + APPEND_TIMEOUT_MS,
+                    List.of(new Append.Part(partition, leaderEpoch, batches.slice())));
+            Errors error = ask(partition, append).results().getFirst().error();
+            if (error != Errors.KAFKA_STORAGE_ERROR || !isTiered || waitedMs >= MAX_SPACE_WAIT_MS) {
+                require(partition, error);
+                return;
+            }
+            deadlines.pause(SPACE_CHECK_MS);
+        }
     }
 
     private <R> R ask(PartitionKey partition, LogRequest<R> request) throws IOException {

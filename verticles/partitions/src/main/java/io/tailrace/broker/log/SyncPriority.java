@@ -21,7 +21,7 @@ public record SyncPriority(LogMetrics metrics) {
     private static final long MAX_PAUSE_NANOS = 50_000_000;
 
     /** Returns the pause after a step of that duration. Thread-safe. */
-    long pauseNanos(long stepNanos) {
+    public long pauseNanos(long stepNanos) {
         return stepNanos > SLOW_STEP_NANOS && metrics.hasRecentSyncs()
                 ? Math.min(MAX_PAUSE_NANOS, stepNanos / PAUSE_DIVISOR)
                 : 0;

@@ -21,14 +21,17 @@ import io.tailrace.log.disk.RealDisk;
 import io.tailrace.log.disk.StorageException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -101,13 +104,16 @@ public final class NodeRestore {
                 .toList()) {
             requireEmpty(dir);
         }
+        NodeRestore restore = new NodeRestore(point, key -> cluster.partition(key.topic(), key.partition())
+                .filter(it -> it.replicas().contains(to.nodeId()))
+                .isPresent());
+        if (!RestoreOptions.tieredTopics(cluster).isEmpty()) {
+            restore.requireSpace(to.logDirs());
+        }
         RestoreNote.begin(to.metadataDir());
         List<MetaProperties> claimed =
                 MetaProperties.claim(to.logDirs(), to.nodeId(), Optional.of(cluster.clusterId()));
         LogDirectories directories = LogDirectories.open(new RealDisk(), to.logDirs());
-        NodeRestore restore = new NodeRestore(point, key -> cluster.partition(key.topic(), key.partition())
-                .filter(it -> it.replicas().contains(to.nodeId()))
-                .isPresent());
         Totals totals = restore.inParallel(number -> {
             try (LogWriter writer = new LogWriter(directories, number)) {
                 restore.drain((partition, copy) -> {
@@ -134,6 +140,20 @@ public final class NodeRestore {
                 claimed.stream().map(MetaProperties::directoryId).toList());
         RestoreNote.finish(to.metadataDir(), cluster);
         return totals;
+    }
+
+    private void requireSpace(List<Path> logDirs) throws IOException {
+        Set<FileStore> volumes = new HashSet<>();
+        long usable = 0;
+        for (Path dir : logDirs) {
+            FileStore volume = Files.getFileStore(Files.createDirectories(dir));
+            usable += volumes.add(volume) ? volume.getUsableSpace() : 0;
+        }
+        long needed = waiting.stream().mapToLong(it -> it.getValue().bytes()).sum();
+        if (needed > usable) {
+            throw new IOException("this node's replicas have " + needed + " bytes, and its disks have room for "
+                    + usable + ". Restore all nodes with --skip-tiered, and the tiered topics once the cluster runs");
+        }
     }
 
     private static void requireEmpty(Path dir) throws IOException {

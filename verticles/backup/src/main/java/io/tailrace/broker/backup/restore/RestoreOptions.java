@@ -5,8 +5,11 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ImageBuilder;
 import io.tailrace.cluster.metadata.MetadataRecord;
+import io.tailrace.cluster.metadata.RemoteImage;
+import io.tailrace.cluster.metadata.TopicImage;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.internals.Topic;
 
@@ -33,6 +36,20 @@ public record RestoreOptions(boolean partial, int schemaIdsToSkip) {
                         .filter(name -> !Topic.isInternal(name))
                         .<MetadataRecord>map(name ->
                                 new MetadataRecord.ConfigChanged(ConfigTarget.topic(name), NO_RETENTION, List.of()))
+                        .toList());
+    }
+
+    /** Returns the tiered topics, by name. They may be larger than the disks. */
+    public static List<TopicImage> tieredTopics(ClusterImage cluster) {
+        return new TreeMap<>(cluster.topics())
+                .values().stream().filter(RemoteImage::isTiered).toList();
+    }
+
+    public static ClusterImage without(ClusterImage cluster, List<TopicImage> topics) {
+        return ImageBuilder.apply(
+                cluster,
+                topics.stream()
+                        .map(it -> new MetadataRecord.TopicDeleted(it.id()))
                         .toList());
     }
 }

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.cli;
+
+import io.tailrace.client.cli.text.Json;
+import io.tailrace.client.cli.text.Table;
+import io.tailrace.client.cli.wire.Cluster;
+import io.tailrace.client.cli.wire.CommandException;
+import io.tailrace.client.cli.words.TypedCommand;
+import io.tailrace.client.cli.words.Verb;
+import io.tailrace.protocol.TieringReport;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.protocol.Errors;
+
+/** {@code tailrace tiering status}. */
+final class TieringVerbs {
+
+    private TieringVerbs() {}
+
+    static List<Verb> verbs() {
+        String about =
+                "Shows what each tiered topic has in the remote store, and what waits for its upload. The exit code is 1 if there is a problem.";
+        return List.of(
+                new Verb("tiering", "", about, TieringVerbs::status),
+                new Verb("tiering status", "", about, TieringVerbs::status));
+    }
+
+    private static int status(TypedCommand call) {
+        TieringReport report = new TieringReport();
+        try (Cluster cluster = Server.cluster(call)) {
+            Nodes.ids(cluster).forEach(node -> ask(cluster, node, report));
+        }
+        String place = report.place();
+        if (place == null) {
+            throw new CommandException("this cluster has no remote store; set remote.storage.to on all nodes");
+        }
+        Table table = new Table("TOPIC", "REMOTE BYTES", "BYTES TO UPLOAD", "SECONDS WAITING", "MISSING OBJECTS");
+        report.topics()
+                .forEach((topic, it) ->
+                        table.row(topic, it.remoteBytes(), it.lagBytes(), it.lagMs() / 1_000, it.missingObjects()));
+        if (call.has("--json")) {
+            Map<String, Object> shown = new LinkedHashMap<>();
+            shown.put("place", place);
+            shown.put("topics", new Json.Raw(table.json().strip()));
+            shown.put("problems", report.problems());
+            call.out().println(Json.text(shown));
+        } else {
+            call.out().println("Remote store: " + place);
+            call.out().print(table.isEmpty() ? "No tiered topic has records yet\n" : table.text());
+            report.problems().forEach(problem -> call.out().println("Problem: " + problem));
+        }
+        return report.problems().isEmpty() ? 0 : 1;
+    }
+
+    private static void ask(Cluster cluster, int node, TieringReport report) {
+        DescribeConfigsResponseData.DescribeConfigsResult result;
+        try {
+            result = cluster.node(node, TieringReport.request(), new DescribeConfigsResponseData())
+                    .results()
+                    .getFirst();
+        } catch (CommandException silent) {
+            report.addSilent(node);
+            return;
+        }
+        if (result.errorCode() == Errors.CLUSTER_AUTHORIZATION_FAILED.code()) {
+            CommandException.check("tiered storage", result.errorCode(), result.errorMessage());
+        }
+        report.add(node, result);
+    }
+}
