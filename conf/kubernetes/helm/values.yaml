@@ -62,6 +62,15 @@ backup:
   # Fills empty volumes from a point of the backup, such as { name: 20261225c41f09e7-5d02b6aa, at: "2026-12-25T18:30:05.120Z" }
   restore: {}
 
+# Tiered storage, for topics with remote.storage.enable=true
+remoteStorage:
+  # s3://BUCKET/PREFIX, or else an existing claim that all pods can mount (ReadWriteMany)
+  to: ""
+  claim: ""
+  # An existing secret that encrypts the store. It cannot be set or changed once a topic is tiered.
+  secret: ""
+  key: secret
+
 # A listener for Kafka clients outside of the cluster, with a service for each pod and one to bootstrap from.
 external:
   enabled: false

@@ -140,6 +140,12 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 - { name: TAILRACE_HTTP_AUTHENTICATION, value: basic }
 {{- $_ := set $config "super.users" (list (printf "User:%s" (include "tailrace.admin" .)) (get $config "super.users" | default list | join ";") | compact) }}
 {{- end }}
+{{- with .Values.remoteStorage }}{{ if or .to .claim }}
+- { name: TAILRACE_REMOTE_STORAGE_TO, value: {{ .to | default "/var/lib/tailrace-remote" | quote }} }
+{{- if .secret }}
+- { name: TAILRACE_REMOTE_STORAGE_SECRET, valueFrom: { secretKeyRef: { name: {{ quote .secret }}, key: {{ .key | default "secret" | quote }} } } }
+{{- end }}
+{{- end }}{{ end }}
 {{- with .Values.backup }}{{ if or .to .claim }}
 - { name: TAILRACE_BACKUP_TO, value: {{ .to | default "/var/backups/tailrace" | quote }} }
 - { name: TAILRACE_BACKUP_SECRET, valueFrom: { secretKeyRef: { name: {{ required "a backup needs backup.secret" .secret | quote }}, key: {{ .key | default "secret" | quote }} } } }
@@ -292,6 +298,9 @@ spec:
         {{- if $countsClaims }}
         - { name: tailrace-founders, mountPath: /etc/tailrace-api, readOnly: true }
         {{- end }}
+        {{- if (.Values.remoteStorage).claim }}
+        - { name: tailrace-remote, mountPath: /var/lib/tailrace-remote }
+        {{- end }}
         {{- if (.Values.backup).claim }}
         - { name: tailrace-backup, mountPath: /var/backups/tailrace }
         {{- end }}
@@ -321,6 +330,9 @@ spec:
       secret:
         secretName: {{ include "tailrace.name" . }}-founders
         items: [{ key: token, path: token }, { key: ca.crt, path: ca.crt }, { key: namespace, path: namespace }]
+    {{- end }}
+    {{- with (.Values.remoteStorage).claim }}
+    - { name: tailrace-remote, persistentVolumeClaim: { claimName: {{ quote . }} } }
     {{- end }}
     {{- with (.Values.backup).claim }}
     - { name: tailrace-backup, persistentVolumeClaim: { claimName: {{ quote . }} } }
