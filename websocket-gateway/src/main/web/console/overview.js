@@ -9,6 +9,7 @@ import { count, duration, minute, plural, short, size } from './format.js';
 import { whyBehind } from './groups.js';
 import { mirrorCard } from './mirror.js';
 import { may, mayCreateTopics } from './permissions.js';
+import { tieringCard } from './tiering.js';
 
 /** By state of a node that takes part in scaling. */
 const SCALING = { joining: 'receives its share', leaving: 'is emptied', lost: 'is replaced' };
@@ -30,7 +31,7 @@ export async function overview(page) {
   let pages = null;
   let found = null;
   let groups = null;
-  put(page.main, h('h1', { class: 'unseen' }, 'Overview'), tiles, overload, late, mirrorCard(page), nodes ? nodes.elements : topics, may('describe-configs') && backupCard(page));
+  put(page.main, h('h1', { class: 'unseen' }, 'Overview'), tiles, overload, late, mirrorCard(page), nodes ? nodes.elements : topics, may('describe-configs') && backupCard(page), may('describe-configs') && tieringCard(page));
 
   function draw() {
     refresh(tiles,

@@ -54,7 +54,7 @@ export async function topic(page, id, tab = 'records') {
   function look() {
     refresh(facts, known.internal && badge('internal'), badge(`${known.partitions} ${plural(known.partitions, 'partition')}`), keeps(known) && badge(`keeps ${keeps(known)}`),
       known.leaderless > 0 ? badge(`${known.leaderless} without a leader`, 'bad') : known.underReplicated && badge('under-replicated', 'warn'),
-      h('span', { class: 'muted' }, short(known.records), ` ${plural(known.records, 'record')} · `, size(known.bytes)));
+      h('span', { class: 'muted' }, short(known.records), ` ${plural(known.records, 'record')} · `, size(known.bytes), known.remoteBytes > 0 && ` on the nodes · ${size(known.remoteBytes)} in the remote store`));
   }
 
   async function load({ fresh = false } = {}) {
@@ -108,7 +108,7 @@ export async function topic(page, id, tab = 'records') {
     destroy({
       title: 'Delete all records',
       name: id,
-      loses: h('span', null, 'All ', short(known.records), ` ${plural(known.records, 'record')} (`, size(known.bytes), ') are lost, on all replicas. The topic stays.'),
+      loses: h('span', null, 'All ', short(known.records), ` ${plural(known.records, 'record')} (`, size(known.bytes + known.remoteBytes), ') are lost, on all replicas. The topic stays.'),
       action: 'Delete the records',
       submit: () => api(`topics/${name(id)}/records`, { method: 'DELETE', body: {} }).then(() => load({ fresh: true })),
       done: `Records of ${id} deleted`,
@@ -119,7 +119,7 @@ export async function topic(page, id, tab = 'records') {
     destroy({
       title: 'Delete the topic',
       name: id,
-      loses: h('span', null, 'The topic and its ', short(known.records), ` ${plural(known.records, 'record')} (`, size(known.bytes), ') are lost, on all replicas. Consumers of it fail.'),
+      loses: h('span', null, 'The topic and its ', short(known.records), ` ${plural(known.records, 'record')} (`, size(known.bytes + known.remoteBytes), ') are lost, on all replicas. Consumers of it fail.'),
       action: 'Delete the topic',
       submit: async () => {
         await api(`topics/${name(id)}`, { method: 'DELETE' });

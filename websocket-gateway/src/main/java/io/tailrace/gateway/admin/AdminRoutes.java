@@ -66,6 +66,7 @@ public final class AdminRoutes {
         add("GET", "traffic", cluster::traffic);
         add("GET", "pages", new AudiencePage(ports.audience(), ports.metadata())::describe);
         add("GET", "backup", new BackupPage(ports.nodeId(), apis)::status);
+        add("GET", "tiering", new TieringPage(ports.nodeId(), ports.metadata(), apis)::status);
         add("GET", "visitor", UserPermissions::visitor);
         add("GET", "brokers/{id}/configs", nodeConfigs::describe);
         add("PATCH", "brokers/{id}/configs", nodeConfigs::alter);

@@ -5,6 +5,7 @@ import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.vertx.core.Future;
@@ -39,7 +40,8 @@ final class TopicPages {
      * @param records each counted once
      * @param bytes of all replicas
      */
-    private record Row(TopicImage topic, long records, long bytes, boolean underReplicated, int leaderless) {
+    private record Row(
+            TopicImage topic, long records, long bytes, long remoteBytes, boolean underReplicated, int leaderless) {
 
         static Row of(TopicImage topic, PartitionStats.Sample sample) {
             long records = 0;
@@ -56,7 +58,10 @@ final class TopicPages {
                 }
                 bytes += sample.bytes(key);
             }
-            return new Row(topic, records, bytes, under, leaderless);
+            long remoteBytes = sample.image().remote().logs().getOrDefault(topic.id(), Map.of()).values().stream()
+                    .mapToLong(RemoteLog::bytes)
+                    .sum();
+            return new Row(topic, records, bytes, remoteBytes, under, leaderless);
         }
 
         /** Settings come from {@link Retention}, which knows whether the user may read them. */
@@ -76,6 +81,7 @@ final class TopicPages {
                     .put("leaderless", leaderless)
                     .put("records", records)
                     .put("bytes", bytes)
+                    .put("remoteBytes", remoteBytes)
                     .put("authorizedOperations", UserPermissions.on(ResourceType.TOPIC, topic.name(), visitor));
         }
     }

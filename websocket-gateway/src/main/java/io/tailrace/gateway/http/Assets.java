@@ -87,6 +87,7 @@ public final class Assets {
             "share.js",
             "subject.js",
             "subjects.js",
+            "tiering.js",
             "topic.js",
             "topics.js",
             "values.js");
