@@ -48,14 +48,17 @@ public final class TieredSegments {
     }
 
     /**
-     * Applies the local retention to the segments below {@code uploadedEnd}. On a low disk it deletes all of them.
+     * Applies the local retention to the segments below {@code uploadedEnd}. On a low disk it deletes all of them, and
+     * frees their space without {@code file.delete.delay.ms}.
      *
      * @return the number of deleted segments
      */
     public static int deleteUploaded(PartitionLog log, long uploadedEnd, long highWatermark, long nowMs) {
         long end = Math.min(uploadedEnd, highWatermark);
         if (log.isDiskLow(nowMs)) {
-            return log.deleteOldSegments(KEEP_NOTHING, nowMs, end);
+            int deleted = log.deleteOldSegments(KEEP_NOTHING, nowMs, end);
+            log.state().shard().removals().skipDelay(log.state().files().directory(), nowMs);
+            return deleted;
         }
         long retried = log.producers().firstRetriableOffset(nowMs - RETRY_WINDOW_MS);
         return log.deleteOldSegments(nowMs, Math.min(end, Math.max(retried, log.logStartOffset())));

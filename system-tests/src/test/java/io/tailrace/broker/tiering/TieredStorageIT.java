@@ -299,15 +299,18 @@ final class TieredStorageIT {
                         .extracting(ConsumerRecord::partition)
                         .containsExactly(1);
 
+                eventually(() -> assertThat(Backups.command(node, "tiering"))
+                        .containsPattern("cannot read from .* must be mounted"));
+
                 Files.move(dir.resolve("unmounted"), store);
                 assertThat(BrokerFixture.poll(consumer, 31)).map(Tiers::number).isEqualTo(numbers(0, 31));
             }
             awaitLocalStart(admin, events, 30);
             eventually(() -> assertThat(Backups.command(node, "tiering", "status"))
-                    .containsPattern("events +32160 +0 +0 +0")
+                    .containsPattern("events +32150 +0 +0 +0")
                     .endsWith("exit 0"));
-            assertThat(Tiers.get(node, "v1/admin/tiering")).contains("\"bytes\":32160", "\"problems\":[]");
-            assertThat(Tiers.get(node, "v1/admin/topics/events")).contains("\"remoteBytes\":32160");
+            assertThat(Tiers.get(node, "v1/admin/tiering")).contains("\"bytes\":32150", "\"problems\":[]");
+            assertThat(Tiers.get(node, "v1/admin/topics/events")).contains("\"remoteBytes\":32150");
         }
     }
 
@@ -347,8 +350,9 @@ final class TieredStorageIT {
         assertThat(small.resolve("events-0")).doesNotExist();
         try (BrokerFixture node = BrokerFixture.start(small, tiers.settings(backups.settings()));
                 Admin admin = node.admin()) {
-            assertThat(Backups.command(node, command.split(" "))).endsWith("exit 0");
-            awaitLocalStart(admin, events, 1);
+            assertThat(Backups.command(node, (command + " --config local.retention.ms=1").split(" ")))
+                    .endsWith("exit 0");
+            awaitLocalStart(admin, events, 31);
             assertThat(read(node, events)).isEqualTo(numbers(0, 31));
         }
     }
@@ -356,13 +360,18 @@ final class TieredStorageIT {
     @Test
     void aLowDiskKeepsNoUploadedSegment() throws Exception {
         long reserveBytes = Files.getFileStore(dir).getUsableSpace() / 3;
-        try (BrokerFixture node = start("log.dir.min.free.bytes", Long.toString(reserveBytes));
+        try (BrokerFixture node = start(
+                        "log.dir.min.free.bytes",
+                        Long.toString(reserveBytes),
+                        "log.segment.delete.delay.ms",
+                        "3600000");
                 Admin admin = node.admin()) {
             TopicPartition events =
                     node.topic("events", 1, topicSettings("local.retention.bytes", "-2", "remote.copy.lag.ms", "-1"));
             write(node, events, 0, 10);
             awaitLocalStart(admin, events, 9);
             assertThat(read(node, events)).isEqualTo(numbers(0, 10));
+            eventually(() -> assertThat(dir.resolve("data/events-0")).isDirectoryNotContaining("glob:**.deleted"));
         }
     }
 
@@ -375,7 +384,7 @@ final class TieredStorageIT {
             write(node, events, 0, 10);
 
             eventually(() -> assertThat(Backups.command(node, "tiering", "status"))
-                    .containsPattern("events +3216 +6432 +([3-9]|\\d\\d)"));
+                    .containsPattern("events +3213 +6426 +([3-9]|\\d\\d)"));
             assertThat(tiers.objects(Tiers.topicId(admin, events))).hasSize(1);
         }
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiered;
 
+import io.tailrace.broker.backup.store.DamagedObjectException;
 import io.tailrace.broker.backup.store.ObjectStore;
 import io.tailrace.broker.log.RemoteBatches;
 import io.tailrace.broker.log.RemoteStore;
@@ -219,7 +220,14 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
     }
 
     private <T> Future<T> inStore(StoreThreads.Task<T> task) {
-        return threads.run(metadata.image().remote().storeId().orElseThrow(), task);
+        return threads.run(metadata.image().remote().storeId().orElseThrow(), folder -> {
+            try {
+                return task.run(folder);
+            } catch (DamagedObjectException damaged) {
+                folder.check(); // a missing mount or another secret looks like damage
+                throw damaged;
+            }
+        });
     }
 
     private <T> Future<T> onContext(PartitionKey partition, Supplier<Future<T>> work) {

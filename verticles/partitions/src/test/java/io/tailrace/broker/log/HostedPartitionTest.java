@@ -9,6 +9,7 @@ import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
+import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.AppendOrigin;
@@ -40,6 +41,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class HostedPartitionTest {
 
@@ -73,6 +76,29 @@ class HostedPartitionTest {
             partition.becameVisible(0, 2);
 
             assertThat(log.producers().firstUnstableOffset()).isEqualTo(ProducerStates.NO_OFFSET);
+        }
+    }
+
+    /** After an unclean election, the leader may have other records at offsets that are in the store. */
+    @ParameterizedTest
+    @CsvSource({"3, 0, 2", "4, 1, 1"})
+    void aNewLeaderRestartsOnlyALogThatDiffersFromTheStore(int epochInStore, long startOffset, long endOffset) {
+        TestController controller = new TestController();
+        controller.join(1, Uuid.randomUuid());
+        TopicImage topic = controller.createTopic("tiered", List.of(1), 1);
+        PartitionKey key = PartitionKey.of(topic, 0);
+        try (ShardLog shard = open()) {
+            PartitionLog log = shard.create(key.topicPartition(), key.topicId(), LogConfig.from(Map.of()), 0);
+            HostedPartition partition = new HostedPartition(key, log, topic, 1, 30_000, false, 0);
+            SimpleRecord record = new SimpleRecord(new byte[10]);
+            copy(log, MemoryRecords.withRecords(0, Compression.NONE, 3, record, record));
+            sync(shard);
+            partition.remote(new RemoteLog(1, 0, 1, epochInStore, List.of()));
+
+            TieredLogs.continueRemoteLog(partition);
+
+            assertThat(log.logStartOffset()).isEqualTo(startOffset);
+            assertThat(log.logEndOffset()).isEqualTo(endOffset);
         }
     }
 
