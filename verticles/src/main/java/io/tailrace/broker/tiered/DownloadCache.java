@@ -66,11 +66,11 @@ final class DownloadCache<V> {
         return entry.value.future();
     }
 
-    /** Begins a download if there is room: entries that nobody has asked for take at most half of the cache. */
+    /** Begins a download if there is room. Unread entries take at most a quarter of the cache, or their successors would evict them. */
     boolean readAhead(String name, long size, Supplier<Future<V>> download) {
         return contains(name)
                 || (pending < MAX_PENDING_FOR_READ_AHEAD
-                        && unreadBytes + size <= maxBytes / 2
+                        && unreadBytes + size <= maxBytes / 4
                         && begin(name, size, download) != null);
     }
 

@@ -53,10 +53,10 @@ class DownloadCacheTest {
     }
 
     @Test
-    void readAheadTakesAtMostHalf() {
-        assertThat(cache.readAhead("a", 2, this::download)).isTrue();
+    void readAheadTakesAtMostAQuarter() {
+        assertThat(cache.readAhead("a", 1, this::download)).isTrue();
         assertThat(cache.readAhead("b", 1, this::download)).isFalse();
-        cache.get("a", 2, this::download);
+        cache.get("a", 1, this::download);
         assertThat(cache.readAhead("b", 1, this::download)).isTrue();
     }
 }
