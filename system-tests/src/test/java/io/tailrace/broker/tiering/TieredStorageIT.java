@@ -153,11 +153,14 @@ final class TieredStorageIT {
                             offset(admin, orders, OffsetSpec.earliestPendingUpload())))
                     .containsOnly(offset(admin, orders, OffsetSpec.earliestLocal())));
 
-            assertThat(Tiers.get(node, "v1/topics/orders/value?key=3")).contains("value-3-");
-            assertThat(Tiers.send(HttpRequest.newBuilder(URI.create(node.web() + "v1/topics/orders/search"))
-                            .header("content-type", "application/json")
-                            .POST(HttpRequest.BodyPublishers.ofString("{\"text\":\"value-5-\"}"))))
-                    .contains("value-5-...");
+            eventually(() ->
+                    assertThat(Tiers.get(node, "v1/topics/orders/value?key=3")).contains("value-3-"));
+            // A search that runs out of time returns only its first part.
+            eventually(() -> assertThat(
+                            Tiers.send(HttpRequest.newBuilder(URI.create(node.web() + "v1/topics/orders/search"))
+                                    .header("content-type", "application/json")
+                                    .POST(HttpRequest.BodyPublishers.ofString("{\"text\":\"value-5-\"}"))))
+                    .contains("value-5-..."));
             assertThat(readShared(node, admin, orders, offsets.length)).isEqualTo(numbers(0, offsets.length));
         }
     }
@@ -386,6 +389,11 @@ final class TieredStorageIT {
             eventually(() -> assertThat(Backups.command(node, "tiering", "status"))
                     .containsPattern("events +3213 +6426 +([3-9]|\\d\\d)"));
             assertThat(tiers.objects(Tiers.topicId(admin, events))).hasSize(1);
+
+            write(node, events, 0, 3);
+            eventually(() -> assertThat(Backups.command(node, "tiering"))
+                    .as("the lag during an upload")
+                    .containsPattern("events +3213 +9639 "));
         }
     }
 

@@ -115,6 +115,9 @@ final class LedPartition {
 
     /** Takes the steps that do not need the store. Returns true if {@link #transfer} has work. */
     Future<Boolean> prepare() {
+        if (isBusy) {
+            return measureLag().map(false).otherwise(false);
+        }
         return exclusively(() -> (plan() == null ? describe() : Future.<Void>succeededFuture())
                 .compose(described -> trim())
                 .compose(trimmed -> plan() == null ? describe() : Future.<Void>succeededFuture())
@@ -127,6 +130,25 @@ final class LedPartition {
                     }
                     return Future.succeededFuture(false);
                 }));
+    }
+
+    /** Keeps the lag current while a transfer hangs. A failure leaves the last value. */
+    private Future<?> measureLag() {
+        RemoteLog remote = remote();
+        return remote == null
+                ? Future.succeededFuture()
+                : ask(new DescribeSegments(key, leaderEpoch, remote.endOffset()))
+                        .onSuccess(reply -> {
+                            if (reply.error() == Errors.NONE) {
+                                setLag(new TieringPlan(remote, reply, config, System.currentTimeMillis())
+                                        .dueSegments());
+                            }
+                        });
+    }
+
+    private void setLag(List<RetainedSegment> due) {
+        lastProgressMs = lagBytes == 0 ? SteadyClock.nowMs() : lastProgressMs;
+        lagBytes = due.stream().mapToLong(RetainedSegment::sizeBytes).sum();
     }
 
     /** Takes one step that needs the store. Returns true if it has succeeded. */
@@ -175,8 +197,7 @@ final class LedPartition {
         long nowMs = SteadyClock.nowMs();
         RemoteLog remote = plan.remote();
         List<RetainedSegment> due = plan.dueSegments();
-        lastProgressMs = lagBytes == 0 ? nowMs : lastProgressMs;
-        lagBytes = due.stream().mapToLong(RetainedSegment::sizeBytes).sum();
+        setLag(due);
         if (remote.startOffset() > sweptStartOffset) {
             sweepSoon();
         }

@@ -81,7 +81,7 @@ class HostedPartitionTest {
 
     /** After an unclean election, the leader may have other records at offsets that are in the store. */
     @ParameterizedTest
-    @CsvSource({"3, 0, 2", "4, 1, 1"})
+    @CsvSource({"0, 0, 2", "1, 1, 1"})
     void aNewLeaderRestartsOnlyALogThatDiffersFromTheStore(int epochInStore, long startOffset, long endOffset) {
         TestController controller = new TestController();
         controller.join(1, Uuid.randomUuid());
@@ -91,7 +91,7 @@ class HostedPartitionTest {
             PartitionLog log = shard.create(key.topicPartition(), key.topicId(), LogConfig.from(Map.of()), 0);
             HostedPartition partition = new HostedPartition(key, log, topic, 1, 30_000, false, 0);
             SimpleRecord record = new SimpleRecord(new byte[10]);
-            copy(log, MemoryRecords.withRecords(0, Compression.NONE, 3, record, record));
+            copy(log, MemoryRecords.withRecords(0, Compression.NONE, 0, record, record));
             sync(shard);
             partition.remote(new RemoteLog(1, 0, 1, epochInStore, List.of()));
 
