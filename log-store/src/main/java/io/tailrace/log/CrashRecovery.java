@@ -82,7 +82,7 @@ record CrashRecovery(LogState state, Staging staging, List<JournalEntry> entries
             }
             if (entry.endOffset() > state.nextOffset()) {
                 if (entry.startOffset() > state.nextOffset()) {
-                    break; // its predecessor was torn, so no sync has covered either
+                    break; // a gap: an earlier entry was torn, so neither entry was ever synced
                 }
                 stage(loaded, entry);
             }

@@ -219,7 +219,7 @@ final class LogState {
             try {
                 loaded();
             } catch (StorageException e) {
-                fence(e); // even on a full disk, because acknowledged records may be missing
+                fence(e); // offline even on a full disk, because acknowledged records may be missing
             }
         }
     }
@@ -320,8 +320,7 @@ final class LogState {
             syncs.filesChanged();
             shard.unsynced().add(log);
         } else if (found.segments().active().sizeBytes() == 0) {
-            found.segments()
-                    .addUnsyncedFrom(syncs.syncedEndOffset()); // the previous segment's sealing may not be synced
+            found.segments().addUnsyncedFrom(syncs.syncedEndOffset()); // the last segment roll may not be synced
         }
         return found;
     }
@@ -331,7 +330,7 @@ final class LogState {
             left.run(found);
         } catch (StorageException e) {
             recovery = left;
-            fence(e); // even on a full disk, because acknowledged records may be missing
+            fence(e); // offline even on a full disk, because acknowledged records may be missing
             throw e;
         }
     }

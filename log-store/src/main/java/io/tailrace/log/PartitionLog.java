@@ -466,7 +466,7 @@ public final class PartitionLog {
             old.files().moveTo(aside, old::retire);
             disk.syncDirectory(old.logDir().path());
         } catch (StorageException e) {
-            old.fail(e); // the next start finds either the original or the copy
+            old.fail(e); // after a restart, either the original or the copy is the log
             throw e;
         }
         leave();

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardLog implements AutoCloseable {
 
-    /** Limits a ticket to a few deletions of up to a gigabyte each. */
+    /** The most paths in one {@link RemovalTicket}. Each may take long, since a file can have a gigabyte. */
     private static final int REMOVALS_PER_TICKET = 8;
 
     /** The number of logs that a request may load between two checks of {@link #makeRoom}. */
@@ -58,8 +58,8 @@ public final class ShardLog implements AutoCloseable {
     private final List<LogDirectory> logDirs;
     private final Map<TopicPartition, PartitionLog> logs = new LinkedHashMap<>();
     private final List<LogFailure> openFailures = new ArrayList<>();
-    // Partitions deleted while the ticket was writing their files. Those files may end up in a new log of the same
-    // name.
+    // Partitions that were deleted while a sync ticket was writing their files. Those files may end up in a new log of
+    // the same name.
     private final Set<TopicPartition> strays = new LinkedHashSet<>(0);
     private final SyncTicket emptyTicket;
     private @Nullable SyncTicket inFlight;
@@ -516,7 +516,7 @@ public final class ShardLog implements AutoCloseable {
             checkpoints.writeClean(logDir);
             logDir.journal().close(true);
         } catch (StorageException e) {
-            logDir.fail(e); // without the marker, the next start runs recovery
+            logDir.fail(e); // without the clean-shutdown marker, the next start runs recovery
         }
     }
 }

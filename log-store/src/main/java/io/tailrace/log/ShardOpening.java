@@ -79,7 +79,7 @@ final class ShardOpening {
             log.state().syncs().checkpointedAt(entry.log().recoveryPoint());
             return log;
         }
-        state.requestCheckpoint(); // it records the topic ids of logs created before the crash
+        state.requestCheckpoint(); // the checkpoint records the topic ids of logs created before the crash
         Path directory = logDir.path().resolve(found.partition().toString());
         long recoveryPoint = entry == null ? 0 : entry.log().recoveryPoint();
         long logStart = entry == null ? 0 : entry.log().logStartOffset();
@@ -102,7 +102,8 @@ final class ShardOpening {
             recoveryPoint = 0;
             logStart = 0;
         }
-        // The checkpoint's epochs and producers may predate a restart of the log.
+        // If the log was emptied and restarted at another offset, the checkpoint's epochs and producers no longer
+        // apply.
         List<EpochStart> epochs =
                 entry == null || beganAnew ? List.of() : entry.log().epochs();
         long forgottenUpTo = entry == null || beganAnew
@@ -139,9 +140,11 @@ final class ShardOpening {
     }
 
     /**
-     * Journal entries of a log that is in no checkpoint were never acknowledged, because a log's first ticket has a checkpoint
-     * too. They may belong to a deleted log of the same topic. This does not hold if a checkpoint is unreadable, as its logs are
-     * unknown.
+     * Returns the journal sequence up to which entries are ignored for a log that is in no checkpoint.
+     *
+     * <p>Its old entries were never acknowledged, because a log's first sync also writes a checkpoint, and they may
+     * belong to a deleted log of the same topic. So all are ignored, unless a checkpoint is unreadable and might have
+     * listed the log.
      */
     private long floorOfUnknown(LogDirectories.Listing listing) {
         return listing.isWhole() ? firstSequence - 1 : 0;

@@ -10,8 +10,9 @@ import java.util.List;
 /** The operations on a log whose older records are in a remote store. They throw as those of {@link PartitionLog} do. */
 public final class TieredSegments {
     /**
-     * How long a producer may retry its last batch: librdkafka's delivery timeout, which is longer than Java's. A new
-     * replica copies only the local log, and would not know the batch.
+     * How long a producer may retry its last batch: librdkafka's delivery timeout, which is longer than Java's. The
+     * batch stays in the local log for this long, because a new replica copies only that log and could not detect the
+     * duplicate otherwise.
      */
     static final long RETRY_WINDOW_MS = 300_000;
 

@@ -102,7 +102,7 @@ public final class AdminRoutes {
         add("PATCH", "quotas", quotas::alter);
     }
 
-    /** Measures how far groups are behind. */
+    /** Returns the sampler that measures the lag of groups. */
     public LagSampler sampler() {
         return sampler;
     }

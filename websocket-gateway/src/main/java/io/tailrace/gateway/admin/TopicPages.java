@@ -37,8 +37,8 @@ final class TopicPages {
     /**
      * A topic with the totals of its partitions.
      *
-     * @param records each counted once
-     * @param bytes of all replicas
+     * @param records the number of records, not counting replicas
+     * @param bytes the size of all replicas
      */
     private record Row(
             TopicImage topic, long records, long bytes, long remoteBytes, boolean underReplicated, int leaderless) {
@@ -64,7 +64,7 @@ final class TopicPages {
             return new Row(topic, records, bytes, remoteBytes, under, leaderless);
         }
 
-        /** Settings come from {@link Retention}, which knows whether the user may read them. */
+        /** Encodes the topic as JSON, without its settings. {@link Retention} adds those if the user may read them. */
         JsonObject json(Visitor visitor) {
             List<PartitionImage> partitions = topic.partitions();
             return new JsonObject()

@@ -92,7 +92,7 @@ public final class Assets {
             "topics.js",
             "values.js");
 
-    /** A file that never changes: its address names the version. */
+    /** The cache-control value for files whose URL contains the version, and which therefore never change. */
     private static final String FOR_GOOD = "max-age=31536000, immutable";
 
     private static final String ASK_AGAIN = "no-cache";
@@ -226,7 +226,10 @@ public final class Assets {
         DESCRIPTIONS.forEach(name -> Answers.get(router, "/" + name).handler(ctx -> serve(ctx, "/" + name)));
     }
 
-    /** If another node sent a page with another version, the browser gets this node's files and must revalidate them. */
+    /**
+     * Serves a file. If the URL names another version, as after another node has served the page, the browser gets this
+     * node's file and must revalidate it.
+     */
     private static void serve(RoutingContext ctx, String path) {
         Contents contents = loaded;
         if (contents == null) {
@@ -252,7 +255,7 @@ public final class Assets {
                 .putHeader("etag", asset.tag)
                 .putHeader("content-security-policy", POLICY)
                 .putHeader("referrer-policy", "no-referrer");
-        // Adds to the Vary header of earlier routes, with which caches separate the responses for different origins.
+        // Add to the Vary header rather than replace it, because the CORS handler may have set it for the origin.
         response.headers().add("vary", "accept-encoding");
         // A write fails if the client has disconnected, which needs no handling.
         if (asset.tag.equals(request.getHeader("if-none-match"))) {

@@ -36,10 +36,13 @@ public final class Listener {
 
     private static final int MAX_HEADER_BYTES = 16 * 1024;
 
-    /** HTTP/2 counts 32 bytes more for each header (RFC 9113, section 6.5.2). */
+    /** The header size limit for HTTP/2, which adds 32 bytes for each header to the size (RFC 9113, section 6.5.2). */
     private static final int MAX_HTTP2_HEADER_BYTES = MAX_HEADER_BYTES + 64 * 32;
 
-    /** A restart takes about this long, so much earlier reconnects would fail. */
+    /**
+     * The minimum time over which clients' reconnects are spread when the node stops. A restart takes about this long,
+     * so much earlier reconnects would fail.
+     */
     private static final long LEAST_SPREAD_MS = 2_000;
 
     private final HttpServer server;
@@ -136,7 +139,7 @@ public final class Listener {
                 .setMaxWebSocketFrameSize(limits.frameBytes())
                 .setMaxWebSocketMessageSize(limits.frameBytes())
                 .setMaxHeaderSize(MAX_HEADER_BYTES)
-                .setHttp2ClearTextEnabled(false) // no browser supports it
+                .setHttp2ClearTextEnabled(false) // no browser supports HTTP/2 without TLS
                 .setTcpNoDelay(true)
                 .setReuseAddress(true);
         SubProtocol.names().forEach(options::addWebSocketSubProtocol);

@@ -32,7 +32,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class ColdReads {
 
-    /** Each cold partition of a read keeps two files open. Further ones get their records with the next fetch. */
+    /**
+     * The most uncached partitions that one read loads, since each keeps two files open. The others get their records
+     * with the next fetch.
+     */
     private static final int MAX_COLD_PARTS = 1_024;
 
     /** The shard's operations that reads need. */
@@ -207,7 +210,7 @@ final class ColdReads {
             reader.makeRoom(pages.size());
             find.get().ifPresent(pages::add);
         } catch (StorageException offline) {
-            // The read that follows returns the error.
+            // The log is offline. The read that follows returns the error.
         }
     }
 
@@ -257,6 +260,7 @@ final class ColdReads {
             loader.close();
             return Future.succeededFuture();
         }
-        return Future.join(List.copyOf(loading)).compose(resumed -> close()); // a read may have begun its second round
+        // A read may have started to load more pages.
+        return Future.join(List.copyOf(loading)).compose(resumed -> close());
     }
 }

@@ -36,7 +36,7 @@ final class Deletions {
     /** How long a request may wait for the leader's own sync after its timeout. */
     private static final long MAX_SYNC_WAIT_MS = 30_000;
 
-    /** One request. */
+    /** A request that waits for its reply. */
     private final class Pending extends DeadlineWheel.Deadline {
         private final Call<?> call;
         private final DeleteRecords.Result[] results;
@@ -116,7 +116,7 @@ final class Deletions {
             asked.tiered.set(i, partition.remote() != null || partitions.isTiered(part.partition()));
             try {
                 asked.results[i] = delete(asked, i, partition, part.beforeOffset(), nowMs);
-            } catch (StorageException unreadable) { // loaded by its first use
+            } catch (StorageException unreadable) { // the log is loaded at its first use, which can fail
                 asked.results[i] = refused(Errors.KAFKA_STORAGE_ERROR);
             }
         }
@@ -160,7 +160,10 @@ final class Deletions {
         return progress(partition, target, asked.tiered.get(part));
     }
 
-    /** The result arrives with the metadata. If the change is rejected or lost, the request times out. */
+    /**
+     * Asks the controller to raise the remote log's start offset, without waiting for a reply. The DeleteRecords
+     * request completes when the cluster metadata shows the new offset, and otherwise times out.
+     */
     private void trimRemoteLog(HostedPartition partition, long offset) {
         PartitionKey key = partition.key();
         var trim = new ControllerRequest.ChangeRemoteLog(
@@ -170,7 +173,10 @@ final class Deletions {
                 .onFailure(bug -> LOG.error("{}: cannot delete remote records", key.topicPartition(), bug));
     }
 
-    /** REQUEST_TIMED_OUT while the deletion is incomplete; a request gets that result at its timeout. */
+    /**
+     * Returns the current result for one partition. It is REQUEST_TIMED_OUT while the deletion is incomplete, which is
+     * what the request gets at its timeout.
+     */
     private static DeleteRecords.Result progress(HostedPartition partition, long target, boolean isTiered) {
         Errors error = Lookups.check(partition, -1);
         if (error != Errors.NONE) {

@@ -58,12 +58,12 @@ final class FailureReports {
         }
         for (HostedPartition hosted : partitions.all()) {
             if (!hosted.log().isOnline()) {
-                continue; // added above
+                continue; // offline logs were handled by the previous loop
             }
             if (hosted.isCorrupt()) {
                 add(failed, hosted.key(), true, true, partitions);
             } else if (!hosted.log().hasRoomForCopies(nowMs) && partitions.isInSyncWithOthers(hosted.key())) {
-                // Otherwise producers would wait for this replica's disk space. The last in-sync replica keeps
+                // Report a replica whose disk is full, or producers would wait for it. The last in-sync replica keeps
                 // leading.
                 add(failed, hosted.key(), true, false, partitions);
             }

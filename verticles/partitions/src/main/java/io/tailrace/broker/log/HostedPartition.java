@@ -18,7 +18,7 @@ import java.util.Map;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** One partition of a shard: its log, its leader and follower machines, and its waiting reads. */
+/** One partition of a shard: its log, its leader and follower state machines, and its waiting reads. */
 final class HostedPartition {
 
     private static final Read.Result NOT_ASKED = Read.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER);
@@ -46,7 +46,7 @@ final class HostedPartition {
     /** Bytes copied from leaders since {@link FollowerPages} last released pages. */
     private long copiedBytes;
 
-    /** The last stable offset when {@link #stableOffsetMoved} was last asked. */
+    /** The last stable offset at the last call of {@link #stableOffsetMoved}. */
     private long stableOffset = -1;
 
     /** The partitions with the same leader, or null if this replica does not follow. Set by {@link FollowedPartitions}. */
@@ -55,7 +55,7 @@ final class HostedPartition {
     /** True while a fetch with this replica's position is in flight. */
     private boolean positionSent;
 
-    /** True while replicated batches are staged. The follower's machine gets an event when they are written. */
+    /** True while replicated batches are staged. The follower's state machine gets an event when they are written. */
     private boolean copying;
 
     private boolean corrupt;
@@ -66,10 +66,10 @@ final class HostedPartition {
 
     private final int nodeId;
 
-    /** Null until the first traffic, because most partitions are idle. */
+    /** The counters of client traffic. Null until there is any, because most partitions are idle. */
     private @Nullable ClientTraffic traffic;
 
-    /** By follower; null unless consumers read from followers. */
+    /** The high watermark last sent to each follower, by node id. Null unless consumers read from followers. */
     private @Nullable Map<Integer, Long> sentHighWatermark;
 
     /** True if the current turn has appended to this partition. */
@@ -135,7 +135,7 @@ final class HostedPartition {
         return mending;
     }
 
-    /** Producers with this id, or a greater one, got it after the partition was opened here. */
+    /** Returns the lowest producer id that was allocated after the partition was opened here. */
     long firstNewProducerId() {
         return firstNewProducerId;
     }
@@ -209,7 +209,10 @@ final class HostedPartition {
                 : known.startOffset();
     }
 
-    /** Followers copy only the local log. */
+    /**
+     * Returns the log start offset for this reader. For followers it is the local start, because they copy only the
+     * local log.
+     */
     long startOffset(Read request) {
         return request.follower() == null ? startOffset() : log.logStartOffset();
     }

@@ -39,7 +39,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-/** The open partitions of a shard. {@link ReplicaRoles} decides which are open, led, followed and deleted; this class does it. */
+/**
+ * The open partitions of a shard. {@link ReplicaRoles} decides which are open, led, followed and deleted; this class
+ * carries that out.
+ */
 final class HostedPartitions {
 
     private static final Logger LOG = LoggerFactory.getLogger(HostedPartitions.class);
@@ -195,7 +198,10 @@ final class HostedPartitions {
         return awaitingLog.computeIfAbsent(key, first -> new WaitList());
     }
 
-    /** Returns the log with its topic's current settings, or null. Does not open or load an unused log. */
+    /**
+     * Returns the partition's log with its topic's current settings applied, or null if this shard has none. Unlike
+     * {@link #find}, it neither opens the partition nor loads the log into memory.
+     */
     @Nullable
     PartitionLog logOf(PartitionKey key) {
         TopicImage topic = roles.image().topic(key.topicId()).orElse(null);
@@ -210,7 +216,7 @@ final class HostedPartitions {
         return log;
     }
 
-    /** Applies the newest image. */
+    /** Opens, closes and updates the partitions and their roles to match the newest cluster metadata. */
     void onImage(long nowMs) {
         ClusterImage image = metadata.image();
         if (image.version() > roles.image().version()) {
@@ -302,7 +308,7 @@ final class HostedPartitions {
                 .map(ClientTraffic::sum);
     }
 
-    /** Marks a log as corrupt. It is deleted once an image allows that. */
+    /** Marks a log as corrupt. It is deleted later, when the cluster metadata shows that this is safe. */
     void foundCorrupt(PartitionKey key, long nowMs) {
         HostedPartition hosted = find(key, nowMs);
         if (hosted != null) {

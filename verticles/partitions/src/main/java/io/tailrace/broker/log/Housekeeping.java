@@ -28,7 +28,7 @@ final class Housekeeping {
 
     private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);
 
-    /** The interval of the logs' periodic work. */
+    /** The interval between calls of {@link #tick}. */
     static final long CLEAN_UP_MS = 2_000;
 
     private final HostedPartitions partitions;
@@ -36,7 +36,10 @@ final class Housekeeping {
     private final Runnable onLogLost;
     private final long retentionCheckMs;
 
-    /** All shards share one thread, because deletions are not urgent and compete with appends for the disk. */
+    /**
+     * The thread that deletes files. All shards share it, because deletions are not urgent and compete with appends for
+     * the disk.
+     */
     private final WorkerExecutor removalThread;
 
     private final ArrayDeque<PartitionKey> round = new ArrayDeque<>();
@@ -50,7 +53,7 @@ final class Housekeeping {
     private boolean busy;
     private boolean removing;
     private boolean loading;
-    /** Read by the removal thread, too. */
+    /** Set when the shard stops. Volatile, because the removal thread reads it too. */
     private volatile boolean stopping;
 
     Housekeeping(
@@ -69,14 +72,15 @@ final class Housekeeping {
         this.nextRoundMs = nowMs + Math.min(retentionCheckMs, 30_000);
     }
 
-    /** Call this every {@link #CLEAN_UP_MS}. */
+    /** Starts the background work that is due. Call this every {@link #CLEAN_UP_MS}. */
     void tick(Context shard, long nowMs) {
         if (nowMs >= nextRoundMs && round.isEmpty()) {
             nextRoundMs = nowMs + retentionCheckMs;
             for (PartitionLog log : partitions.shardLog().partitions()) {
                 round.add(key(log));
             }
-        } else if (round.isEmpty() && partitions.hasRemoteLogs()) { // a small disk cannot wait for the next round
+        } else if (round.isEmpty() && partitions.hasRemoteLogs()) {
+            // Check tiered logs at every tick, because a small local disk could fill up before the next round.
             partitions.shardLog().partitions().stream()
                     .map(Housekeeping::key)
                     .filter(key -> partitions.remoteLog(key) != null)
@@ -149,7 +153,7 @@ final class Housekeeping {
         return busy || removing;
     }
 
-    /** Call this once {@link #isBusy} returns false. */
+    /** Releases the removal thread. Call this once {@link #isBusy} returns false. */
     Future<?> close() {
         return removalThread.close();
     }

@@ -15,7 +15,10 @@ import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The settings of logs: the topic's own over the operator's defaults. Parsed once for all partitions of a topic, until one of them changes. */
+/**
+ * Caches each topic's log configuration: its own settings on top of the node's defaults. It is parsed once for all
+ * partitions, and again when a setting changes.
+ */
 final class LogConfigs {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogConfigs.class);
@@ -37,7 +40,10 @@ final class LogConfigs {
         return hasRemoteStore;
     }
 
-    /** Returns true if the topic's logs have its local retention. Without a store, the node applies the total one. */
+    /**
+     * Returns true if the topic's logs use its local retention. On a node without a remote store, they use the total
+     * retention.
+     */
     boolean isTiered(TopicImage topic) {
         return hasRemoteStore && RemoteImage.isTiered(topic);
     }

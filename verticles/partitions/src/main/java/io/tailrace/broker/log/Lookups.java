@@ -80,7 +80,10 @@ final class Lookups {
                 || timestamp == ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP;
     }
 
-    /** Returns true for a time, and for the special timestamps that {@link #absent} answers without an offset. */
+    /**
+     * Returns true if the ListOffsets timestamp is a real time, or a special value that finds no offset in an empty
+     * log.
+     */
     private static boolean isKnown(long timestamp) {
         return isSearch(timestamp) || isTiered(timestamp);
     }
@@ -102,7 +105,8 @@ final class Lookups {
         if (isolation != Isolation.LOG_END
                 && !isEarliest(timestamp)
                 && !partition.leader().knowsHighWatermark()) {
-            return ListOffsets.Result.refused(Errors.OFFSET_NOT_AVAILABLE); // KIP-207: the end must not seem to go back
+            // KIP-207: a new leader's high watermark may still be too low.
+            return ListOffsets.Result.refused(Errors.OFFSET_NOT_AVAILABLE);
         }
         if (timestamp == ListOffsetsRequest.LATEST_TIMESTAMP) {
             return new ListOffsets.Result(Errors.NONE, -1, end, epoch);
@@ -164,7 +168,7 @@ final class Lookups {
         return new FindEpochEnds.Reply(results);
     }
 
-    /** Returns the result of an empty log. */
+    /** Returns the epoch end for a partition that is not open. One that was never written counts as an empty log. */
     private FindEpochEnds.Result absent(FindEpochEnds.Part part, Errors absence) {
         boolean isKnown = part.epoch() >= 0 && part.epoch() <= partitions.leaderEpoch(part.partition());
         return absence == Errors.NONE && isKnown

@@ -72,7 +72,7 @@ final class PartitionReader {
         if (remote != null && part.fetchOffset() < partition.startOffset()) {
             return new ReadVerdict.Refused(Errors.OFFSET_OUT_OF_RANGE);
         }
-        // Records in the store are committed for ever, so a reader there cannot have diverged.
+        // Records in the remote store are committed and never change, so a reader of them cannot have diverged.
         if (remote != null && part.fetchOffset() <= log.logStartOffset()) {
             if (part.fetchOffset() == log.logStartOffset()) {
                 return ReadVerdict.Served.FROM_THE_LOG;
@@ -96,7 +96,8 @@ final class PartitionReader {
             return new ReadVerdict.Refused(Errors.OFFSET_OUT_OF_RANGE);
         }
         if (partition.isMirrored() && request.follower() == null && part.fetchOffset() > log.logEndOffset()) {
-            return new ReadVerdict.Refused(Errors.OFFSET_NOT_AVAILABLE); // the source may have it
+            // The mirror may not have copied this offset yet.
+            return new ReadVerdict.Refused(Errors.OFFSET_NOT_AVAILABLE);
         }
         // The leader has redirected the consumer to this follower, which has not copied the offset yet.
         return part.fetchOffset() <= log.logEndOffset() || follows
@@ -105,8 +106,9 @@ final class PartitionReader {
     }
 
     /**
-     * After OFFSET_OUT_OF_RANGE a consumer resets its position, and may commit that. So this node must know all that a newer leader has shown
-     * to the consumer.
+     * Returns the error for a fetch beyond the log end. After OFFSET_OUT_OF_RANGE a consumer resets its position and
+     * may commit that. So it gets this error only if the node is in contact with the controller; otherwise a newer
+     * leader may have the offset.
      */
     private ReadVerdict beyondTheEnd(boolean isReplica) {
         return new ReadVerdict.Refused(
@@ -139,7 +141,7 @@ final class PartitionReader {
             double share = (double) (end - part.fetchOffset()) / records;
             return Math.max(1, Math.min(part.maxBytes(), (long) (share * log.sizeBytes())));
         } catch (StorageException offline) {
-            return Integer.MAX_VALUE; // so that the reader gets the error without waiting
+            return Integer.MAX_VALUE; // ends the wait, so that the reader gets the error at once
         }
     }
 
@@ -258,7 +260,8 @@ final class PartitionReader {
             if (first) {
                 budget.passFirst();
             }
-            // A consumer that gets OFFSET_OUT_OF_RANGE leaves its position, and may skip records.
+            // Report a disk failure as such. After OFFSET_OUT_OF_RANGE a consumer resets its position, and may skip
+            // records.
             return Read.Result.refused(
                     found instanceof LogRead.OutOfRange ? Errors.OFFSET_OUT_OF_RANGE : Errors.KAFKA_STORAGE_ERROR);
         }
@@ -275,7 +278,7 @@ final class PartitionReader {
             windows.sent(
                     partition.leader(), request.follower().nodeId(), records.sizeBytes(), System.currentTimeMillis());
         }
-        if (isolation != Isolation.LOG_END) { // followers see that much, and are no clients
+        if (isolation != Isolation.LOG_END) { // only followers read to the log end; they are not counted as clients
             partition.gave(records.endOffset() - part.fetchOffset(), records.sizeBytes());
         }
         long highWatermark = partition.leader().highWatermark();
