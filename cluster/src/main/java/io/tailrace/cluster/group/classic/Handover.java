@@ -75,7 +75,10 @@ public final class Handover {
         return group instanceof ClassicGroup classic && classic.storingAssignment();
     }
 
-    /** Removes a classic group from the log. Members whose requests wait have to join again. */
+    /**
+     * Removes a classic group from the log, for its migration to another group protocol. Members whose requests are
+     * waiting must join again.
+     */
     public void release(String groupId, Turn<GroupAnswer, GroupFollowUp> turn) {
         ClassicGroup group = groups.find(groupId, ClassicGroup.class).orElseThrow();
         turn.cancelTimer(new ClassicTimer.Rebalance(groupId));
@@ -157,7 +160,10 @@ public final class Handover {
         }
     }
 
-    /** The log refused the records of {@link #release}. The group continues with a rebalance. */
+    /**
+     * Undoes a migration to another group protocol, after the log has rejected the records of {@link #release}. The
+     * classic group continues, with a rebalance.
+     */
     void takeBack(String groupId, Turn<GroupAnswer, GroupFollowUp> turn) {
         groups.find(groupId, ClassicGroup.class).ifPresent(group -> {
             group.members().forEach(member -> rebalances.keepAlive(group, member.memberId(), turn));
