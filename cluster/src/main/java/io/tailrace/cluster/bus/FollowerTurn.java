@@ -41,8 +41,6 @@ public record FollowerTurn(int leaderId, List<Answer> answers, CopySession.Unans
     /**
      * @param highWatermark the high watermark known to this node
      * @param mending true if the log was corrupt and is being copied again, which has low priority
-     * @param owesSync true if the leader waits for a higher synced offset, so that the fetch must not wait there
      */
-    public record Position(
-            PartitionKey partition, FetchPosition position, long highWatermark, boolean mending, boolean owesSync) {}
+    public record Position(PartitionKey partition, FetchPosition position, long highWatermark, boolean mending) {}
 }

@@ -273,11 +273,7 @@ final class Followers {
             FetchPosition position = position(partition, nowMs);
             if (position != null) {
                 positions.add(new FollowerTurn.Position(
-                        partition.key(),
-                        position,
-                        partition.leader().highWatermark(),
-                        partition.isMending(),
-                        partition.follower().owesSync()));
+                        partition.key(), position, partition.leader().highWatermark(), partition.isMending()));
                 step(partition, new FollowerEvent.Asked(position), nowMs);
             } else if (partition.log().isOnline()) {
                 retryAtMs = Math.min(retryAtMs, partition.follower().readyAtMs());

@@ -256,7 +256,8 @@ final class LeaderFetcher {
         if (positions.isEmpty()) {
             return quietWaitMs();
         }
-        if (positions.stream().anyMatch(FollowerTurn.Position::owesSync)) {
+        if (positions.stream()
+                .anyMatch(it -> it.position().syncedOffset() < it.position().fetchOffset())) {
             return 0; // only the next fetch can report the sync, and producers wait for that
         }
         long maxWaitMs = idle ? Math.max(IDLE_WAIT_MS, positions.size() / PARTITIONS_PER_MS) : MAX_WAIT_MS;

@@ -40,7 +40,7 @@ class FetchOrderTest {
     private List<Integer> fetch(int partitions, int served) {
         List<FollowerTurn.Position> asked = order.of(IntStream.range(0, partitions)
                 .mapToObj(index -> new FollowerTurn.Position(
-                        new PartitionKey(TOPIC, "t", index), new FetchPosition(0, 0, 0, 0), 0, false, false))
+                        new PartitionKey(TOPIC, "t", index), new FetchPosition(0, 0, 0, 0), 0, false))
                 .toList());
         order.answered(IntStream.range(0, partitions)
                 .mapToObj(place -> new FollowerTurn.Answer(

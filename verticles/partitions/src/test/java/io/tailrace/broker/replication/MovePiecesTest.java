@@ -114,6 +114,6 @@ class MovePiecesTest {
     }
 
     private static Position at(PartitionKey partition, long offset) {
-        return new Position(partition, new FetchPosition(0, offset, 0, 0), 0, false, false);
+        return new Position(partition, new FetchPosition(0, offset, 0, 0), 0, false);
     }
 }
