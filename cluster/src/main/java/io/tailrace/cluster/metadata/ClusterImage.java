@@ -165,4 +165,10 @@ public record ClusterImage(
                 ? Optional.empty()
                 : Optional.of(image.partitions().get(index));
     }
+
+    /** Returns the broker epoch of one start of a node, or -1 if that start is not registered. */
+    public long brokerEpoch(int nodeId, Uuid incarnationId) {
+        BrokerImage broker = brokers().get(nodeId);
+        return broker != null && broker.incarnationId().equals(incarnationId) ? broker.epoch() : -1;
+    }
 }

@@ -4,7 +4,6 @@ package io.tailrace.broker.log;
 import io.tailrace.broker.nodes.NodeChannel;
 import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.cluster.bus.CompareLogs;
-import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.ControllerRequest.AlterPartition;
@@ -351,7 +350,6 @@ final class LogComparisons {
     }
 
     private long brokerEpoch() {
-        BrokerImage self = ports.metadata().image().brokers().get(nodeId);
-        return self != null && self.incarnationId().equals(ports.incarnationId()) ? self.epoch() : -1;
+        return ports.metadata().image().brokerEpoch(nodeId, ports.incarnationId());
     }
 }

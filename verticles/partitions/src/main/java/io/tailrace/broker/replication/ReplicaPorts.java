@@ -2,8 +2,6 @@
 package io.tailrace.broker.replication;
 
 import io.tailrace.broker.bus.Bus;
-import io.tailrace.cluster.metadata.BrokerImage;
-import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import org.apache.kafka.common.Uuid;
 
@@ -40,8 +38,6 @@ public record ReplicaPorts(
 
     /** Returns the broker epoch of this start of the node, or -1 while the image does not know it. */
     long brokerEpoch() {
-        ClusterImage image = metadata.image();
-        BrokerImage self = image.brokers().get(nodeId);
-        return self != null && self.incarnationId().equals(incarnationId) ? self.epoch() : -1;
+        return metadata.image().brokerEpoch(nodeId, incarnationId);
     }
 }
