@@ -26,7 +26,7 @@ final class RecentKeys {
     private long[] offsets = new long[0];
     private int size;
 
-    /** The numbers of the first {@link #sorted} entries, by term and offset. */
+    /** Indexes into the entry arrays, in the order of key and offset. It covers the first {@link #sorted} entries. */
     private int[] order = new int[0];
 
     private int sorted;

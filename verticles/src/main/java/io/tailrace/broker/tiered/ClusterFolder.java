@@ -103,7 +103,7 @@ final class ClusterFolder {
         return secret.isPresent() ? new EncryptedUpload(store, key(), path(name)) : store.create(path(name));
     }
 
-    /** Reads a whole object back. */
+    /** Downloads an uploaded object, and throws if it is damaged. */
     void verify(String name, ObjectIndex index, RemoteSpan.ObjectRef object) throws IOException {
         if (secret.isPresent()) {
             new ObjectVerifier(store, key(), unlimited -> {})

@@ -53,7 +53,7 @@ record ObjectIndex(
         return RemoteSpan.of(level, parts);
     }
 
-    /** Returns the members of a group that ends with this object. */
+    /** Splits a merged span into the spans one level below it. This index must belong to the merged span's last object. */
     List<RemoteSpan> members(RemoteSpan group) {
         int level = group.level() - 1;
         List<RemoteSpan> members = new ArrayList<>(siblings);

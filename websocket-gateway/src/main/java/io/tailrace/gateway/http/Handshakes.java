@@ -70,7 +70,7 @@ final class Handshakes {
         this.nodes = new OtherNodes(shared.nodeId(), shared.topics().metadata());
     }
 
-    /** Netty runs an ordinary task before it polls again, and a scheduled one afterwards. */
+    /** Runs a task after the event loop has next polled its sockets. It is scheduled, because Netty would run a task from {@code execute} before that poll. */
     private void afterPoll(Runnable task) {
         ContextInternal context = shared.context();
         ScheduledFuture<?> unused =

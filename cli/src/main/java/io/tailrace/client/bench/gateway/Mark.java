@@ -19,7 +19,7 @@ final class Mark {
     private static final int TEXT_BYTES = 1 << 16;
     private static final int SEED = 7;
 
-    /** The size of a marker, which is also the minimum size of a value. */
+    /** The bytes that the send time and record number take at the start of a value. No value can be shorter. */
     static final int BYTES = 2 + TIME_DIGITS + NUMBER_DIGITS;
 
     private static final byte[] TEXT = text();
