@@ -14,12 +14,17 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of tiered storage, collected from all nodes. As with {@link BackupProtocol}, a node returns its state as the rows of a
- * configuration resource, so that logins and ACLs apply. A node without a store returns no rows.
+ * The state of tiered storage, collected from all nodes.
+ *
+ * <p>Each node returns its state as the entries of a DescribeConfigs response for a private resource type, so that the
+ * usual authentication and ACLs apply. {@link BackupProtocol} does the same. A node without a remote store returns no
+ * entries.
  */
 public final class TieringReport {
 
-    /** Cannot clash with Kafka's resource types, which are powers of two. */
+    /**
+     * The resource type in the DescribeConfigs request. It cannot clash with Kafka's types, which are powers of two.
+     */
     public static final byte RESOURCE_TYPE = 116;
 
     private static final String PLACE = "place";
@@ -27,11 +32,12 @@ public final class TieringReport {
     private static final String TOPIC = "topic.";
 
     /**
-     * The sums over some partitions.
+     * The tiered storage figures of a set of partitions.
      *
      * @param lagBytes the size of the segments that are due for upload
-     * @param lagMs the longest time for which a partition has had such segments, and has uploaded none
-     * @param missingObjects listed objects that the last sweeps did not find
+     * @param lagMs the longest time for which a partition has had segments due without uploading any
+     * @param missingObjects the number of objects that the metadata references, but that the latest check did not find
+     *     in the store
      */
     public record Totals(long remoteBytes, long lagBytes, long lagMs, long missingObjects) {
         public static final Totals NONE = new Totals(0, 0, 0, 0);
@@ -56,7 +62,7 @@ public final class TieringReport {
                         .setResourceName("")));
     }
 
-    /** Returns the rows of one node, for the partitions that it leads. */
+    /** Encodes one node's state as configuration entries. The figures cover the partitions that the node leads. */
     public static Map<String, String> rows(String place, Map<String, Totals> topics, List<String> problems) {
         Map<String, String> rows = new LinkedHashMap<>();
         rows.put(PLACE, place);
@@ -66,7 +72,10 @@ public final class TieringReport {
         return rows;
     }
 
-    /** Adds a node's response. The caller has handled a lack of permission; earlier releases return another error. */
+    /**
+     * Adds a node's response to the report. An error is taken to mean that the node runs a release without tiered
+     * storage, so the caller must handle authorization errors first.
+     */
     public void add(int node, DescribeConfigsResponseData.DescribeConfigsResult result) {
         places.put(node, "");
         if (result.errorCode() != Errors.NONE.code()) {
@@ -91,7 +100,7 @@ public final class TieringReport {
         problems.add("node " + node + " does not respond, so the figures may be incomplete");
     }
 
-    /** Returns the store, or null if no node has one. */
+    /** Returns the address of the remote store, or null if no node has one configured. */
     public @Nullable String place() {
         return places.values().stream().filter(it -> !it.isEmpty()).findFirst().orElse(null);
     }

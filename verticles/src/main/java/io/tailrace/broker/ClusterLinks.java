@@ -4,7 +4,7 @@ package io.tailrace.broker;
 import io.tailrace.broker.backup.store.ObjectStore;
 import io.tailrace.broker.controller.MetaProperties;
 import io.tailrace.broker.replication.ReplicaTransport;
-import io.tailrace.broker.tiered.TieringRules;
+import io.tailrace.broker.tiered.TieringSettings;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
@@ -20,7 +20,7 @@ public interface ClusterLinks {
     ReplicaTransport replicaTransport(Vertx vertx);
 
     /** Opens a connection to the store of tiered topics. */
-    default ObjectStore remoteStore(Vertx vertx, TieringRules rules) {
+    default ObjectStore remoteStore(Vertx vertx, TieringSettings rules) {
         return rules.address().open(vertx, rules.timeoutMs(), rules.spool());
     }
 

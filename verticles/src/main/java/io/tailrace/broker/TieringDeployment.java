@@ -10,8 +10,8 @@ import io.tailrace.broker.log.SyncPriority;
 import io.tailrace.broker.metrics.NodeMetrics;
 import io.tailrace.broker.metrics.RemoteStorageMeters;
 import io.tailrace.broker.tiered.RemoteReader;
-import io.tailrace.broker.tiered.TieringPorts;
-import io.tailrace.broker.tiered.TieringRules;
+import io.tailrace.broker.tiered.TieringDependencies;
+import io.tailrace.broker.tiered.TieringSettings;
 import io.tailrace.broker.tiered.TieringStatus;
 import io.tailrace.broker.tiered.TieringVerticle;
 import io.tailrace.cluster.metadata.Outcome;
@@ -29,11 +29,13 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Puts the tiered storage of a node together. Without {@code remote.storage.to} it starts nothing. */
+/**
+ * Creates and wires the components of tiered storage on a node. They start only if {@code remote.storage.to} is set.
+ */
 final class TieringDeployment implements CommandConfigsApi.Resource {
     private final Vertx vertx;
     private final TieringStatus status = new TieringStatus();
-    private final Optional<TieringRules> rules;
+    private final Optional<TieringSettings> rules;
     private final Optional<RemoteReader> reader;
     private final Optional<TieringVerticle> tiering;
 
@@ -52,7 +54,7 @@ final class TieringDeployment implements CommandConfigsApi.Resource {
                 it -> new RemoteReader(it, () -> links.remoteStore(vertx, it), metadata.view(), disk, status));
         this.tiering = rules.map(it -> new TieringVerticle(
                 it,
-                new TieringPorts(
+                new TieringDependencies(
                         config.node().id(),
                         bus,
                         metadata.view(),
@@ -63,7 +65,10 @@ final class TieringDeployment implements CommandConfigsApi.Resource {
                         status)));
     }
 
-    /** Returns the store for the shards, which must start after {@link #downloads}. */
+    /**
+     * Returns the interface through which log shards read remote records. The shards must start after the component
+     * {@link #downloads}.
+     */
     Optional<RemoteStore> store() {
         return reader.map(it -> it);
     }

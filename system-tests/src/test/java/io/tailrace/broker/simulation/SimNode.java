@@ -10,7 +10,7 @@ import io.tailrace.broker.replication.LinkReplicaTransport;
 import io.tailrace.broker.replication.ReplicaTransport;
 import io.tailrace.broker.simulation.platform.SimProcess;
 import io.tailrace.broker.simulation.platform.SimVertx;
-import io.tailrace.broker.tiered.TieringRules;
+import io.tailrace.broker.tiered.TieringSettings;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.log.LogDirectories;
 import io.tailrace.log.disk.Disk;
@@ -127,7 +127,7 @@ final class SimNode implements ClusterLinks {
     }
 
     @Override
-    public ObjectStore remoteStore(Vertx owner, TieringRules rules) {
+    public ObjectStore remoteStore(Vertx owner, TieringSettings settings) {
         return cluster.store;
     }
 

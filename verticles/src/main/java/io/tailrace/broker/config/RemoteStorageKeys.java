@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
-import io.tailrace.broker.tiered.TieringRules;
+import io.tailrace.broker.tiered.TieringSettings;
 import io.tailrace.broker.tiered.TieringVerticle;
 import java.util.List;
 import java.util.Optional;
 
-/** The keys of tiered storage. */
+/** The configuration keys of tiered storage. */
 public final class RemoteStorageKeys {
     private static final StoreKeys STORE = new StoreKeys(
             "remote.storage",
@@ -45,12 +45,12 @@ public final class RemoteStorageKeys {
 
     private RemoteStorageKeys() {}
 
-    /** Returns empty if the node has no remote store. */
-    public static Optional<TieringRules> of(BrokerConfig config) {
+    /** Returns the node's settings for tiered storage, or empty if no remote store is configured. */
+    public static Optional<TieringSettings> of(BrokerConfig config) {
         Settings settings = StoreKeys.settingsOf(config);
         StorageConfig storage = config.storage();
         return STORE.address(settings, storage)
-                .map(address -> new TieringRules(
+                .map(address -> new TieringSettings(
                         address,
                         settings.get(SECRET),
                         settings.get(TIMEOUT),
@@ -62,7 +62,7 @@ public final class RemoteStorageKeys {
                         settings.get(SWEEP)));
     }
 
-    /** Reports the problems of the settings. */
+    /** Validates the keys of tiered storage, and reports each problem to {@code settings}. */
     static void check(Settings settings, StorageConfig storage) {
         if (STORE.address(settings, storage).isEmpty()) {
             return;

@@ -13,7 +13,10 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The keys that locate an object store and log in to it. The backup and tiered storage each have a set. */
+/**
+ * The configuration keys for the address and the credentials of an object store. The backup and tiered storage each
+ * have an instance with their own prefix.
+ */
 final class StoreKeys {
     static final int MIN_SECRET_LENGTH = 16;
 
@@ -27,7 +30,7 @@ final class StoreKeys {
     private final Key<Optional<String>> credentialsFile;
     private final Key<Boolean> instanceRole;
 
-    /** @param doc describes the key {@code prefix.to} */
+    /** @param doc the documentation of the key {@code <prefix>.to}, which holds the store's address */
     StoreKeys(String prefix, String doc) {
         String s3 = prefix + ".s3.";
         to = Key.optional(prefix + ".to", "a directory, or s3://BUCKET/PREFIX", doc);
@@ -53,7 +56,9 @@ final class StoreKeys {
                 "Without other credentials, gets those of the EC2 instance's role from its metadata service.");
     }
 
-    /** Returns {@link #to}, the given keys, and the keys of a bucket. */
+    /**
+     * Returns all keys in the order of the documentation: the store's address, the caller's own keys, and the S3 keys.
+     */
     List<Key<?>> with(Key<?>... own) {
         List<Key<?>> all = new ArrayList<>();
         all.add(to);
@@ -62,13 +67,19 @@ final class StoreKeys {
         return List.copyOf(all);
     }
 
-    /** Returns the settings of a configuration that has been checked. */
+    /**
+     * Returns the explicitly set values of an already validated configuration, so that further keys can be read from
+     * them.
+     */
     static Settings settingsOf(BrokerConfig config) {
         return new Settings(name ->
                 Optional.ofNullable(config.explicit().get(name)).map(value -> new Settings.Origin(value, "the node")));
     }
 
-    /** Returns empty if no store is set, or after reporting a problem. */
+    /**
+     * Returns the configured address of the store. Returns empty if none is set, or if the bucket's settings are
+     * invalid; that problem is reported to {@code settings}.
+     */
     Optional<StoreAddress> address(Settings settings, StorageConfig storage) {
         return settings.get(to)
                 .flatMap(it -> it.contains("://") ? bucket(it, settings) : directory(it, settings, storage));

@@ -19,11 +19,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A downloaded block in a local file: its batches, and then their table. The file has no name, so its space is freed with
- * the last reference, also after a crash. Methods block.
+ * A block of a remote object that was downloaded to a local file. The file holds the block's batches, followed by a
+ * table of their positions.
+ *
+ * <p>The file is unlinked at once, so its space is freed when the last reference is released, or the process crashes.
+ * All methods do blocking I/O.
  */
 record CachedBlock(SharedFile file, int recordBytes, int tableBytes) {
-    /** Writes each of the adjacent blocks to a file of its own. */
+    /** Writes each block to its own cache file. {@code bytes} holds the downloaded blocks back to back. */
     static List<CachedBlock> write(Disk disk, Path path, byte[] bytes, List<ObjectIndex.Block> blocks) {
         List<CachedBlock> written = new ArrayList<>();
         try {
@@ -56,14 +59,14 @@ record CachedBlock(SharedFile file, int recordBytes, int tableBytes) {
         return new CachedBlock(new SharedFile(file), recordBytes, tableBytes);
     }
 
-    /** Loads the batches into the page cache, and adds a reference for the result. */
+    /** Loads the batches into the page cache and returns them. The result holds its own reference to the file. */
     RemoteBatches open(List<AbortedTransaction> aborted) {
         ByteBuffer table = read(recordBytes, tableBytes);
         file.file().load(0, recordBytes);
         return new RemoteBatches(file.retain(), table, aborted);
     }
 
-    /** Returns the first record from {@code fromOffset} on whose timestamp is at least {@code timestampMs}. */
+    /** Returns the first record at or after {@code fromOffset} whose timestamp is at least {@code timestampMs}. */
     Optional<TimestampedOffset> search(long timestampMs, long fromOffset) {
         RecordBatchView batch = new RecordBatchView().over(read(0, recordBytes));
         Optional<TimestampedOffset> found = Optional.empty();

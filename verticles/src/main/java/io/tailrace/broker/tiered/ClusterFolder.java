@@ -20,9 +20,11 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The folder of one cluster in the store. Names are relative to it. Methods block, and are thread-safe.
+ * The folder in the remote store that holds all objects of this cluster. Object names are relative to this folder. The
+ * methods do blocking I/O, and are thread-safe.
  *
- * <p>With a secret, objects are in the frames of {@link EncryptedUpload}. Without one they are plain, which takes less CPU.
+ * <p>If a secret is configured, objects are encrypted in the format of {@link EncryptedUpload}. Otherwise they are
+ * stored unencrypted, which takes less CPU.
  */
 final class ClusterFolder {
     private static final String MARKER = "store";
@@ -58,7 +60,7 @@ final class ClusterFolder {
         return "version 1, key " + (secret.isPresent() ? key().fingerprint() : "none");
     }
 
-    /** Creates the folder with its marker, and reads that back. */
+    /** Creates the folder by writing a marker object, and verifies that the marker can be read back. */
     void create() throws IOException {
         byte[] content = (marker() + "\n").getBytes(StandardCharsets.UTF_8);
         try (ObjectStore.Upload upload = store.create(path(MARKER))) {
@@ -75,13 +77,16 @@ final class ClusterFolder {
         }
     }
 
-    /** Removes a folder that has only its marker. */
+    /** Removes the folder, which must contain nothing but the marker object. */
     void remove() throws IOException {
         delete(MARKER);
         delete("");
     }
 
-    /** Fails unless this node has the store and the secret with which the cluster began. */
+    /**
+     * Verifies, by reading the folder's marker object, that this node is configured with the store and the secret with
+     * which the folder was created.
+     */
     void check() throws IOException {
         String found;
         try {
@@ -121,7 +126,7 @@ final class ClusterFolder {
         index(name, object.recordBytes(), object.indexBytes());
     }
 
-    /** Returns the batches of adjacent blocks, after checking them. */
+    /** Downloads adjacent blocks of an object in one request, verifies their checksums, and returns their bytes. */
     byte[] read(String name, List<ObjectIndex.Block> blocks) throws IOException {
         int position = blocks.getFirst().position();
         int length = blocks.getLast().endPosition() - position;
@@ -138,7 +143,9 @@ final class ClusterFolder {
         return bytes;
     }
 
-    /** Returns fewer bytes where the object ends. */
+    /**
+     * Reads a range of an object. The result is shorter than {@code length} if the object ends before the range does.
+     */
     private byte[] read(String name, int position, int length) throws IOException {
         if (secret.isPresent()) {
             try (InputStream in = new DecryptedRange(store, key(), path(name), position, length)) {
@@ -154,7 +161,7 @@ final class ClusterFolder {
         }
     }
 
-    /** Reads the index of the span's last object. */
+    /** Reads the index of the last object in the span. */
     ObjectIndex index(LogFolder log, RemoteSpan span) throws IOException {
         return index(
                 log.resolve(LogFolder.leaf(span)),
@@ -166,7 +173,10 @@ final class ClusterFolder {
         return ObjectIndex.decode(read(name, position, length), path(name));
     }
 
-    /** Returns the span of the given level that ends with a listed object. */
+    /**
+     * Reads the index of an object that was found by listing the folder, and rebuilds from it the span of the given
+     * level that ends with that object.
+     */
     RemoteSpan span(LogFolder log, LogFolder.Leaf leaf, int level) throws IOException {
         String name = log.resolve(leaf.name());
         byte[] encoded = read(name, leaf.recordBytes(), MAX_INDEX_BYTES);
@@ -176,12 +186,15 @@ final class ClusterFolder {
                         level);
     }
 
-    /** Returns the members of a group, even if the object that lists them is lost. */
+    /**
+     * Splits a merged span into the spans that it was merged from. They are listed in the index of its last object. If
+     * that object is missing or damaged, they are rebuilt from a listing of the folder.
+     */
     List<RemoteSpan> members(LogFolder log, RemoteSpan group) throws IOException {
         try {
             return index(log, group).members(group);
         } catch (DamagedObjectException lost) {
-            return new LostGroup(this, log, group).findMembers().orElseThrow(() -> lost);
+            return new MergedSpanRecovery(this, log, group).findMembers().orElseThrow(() -> lost);
         }
     }
 

@@ -11,20 +11,29 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shares downloads between readers, and keeps their results up to a total size. It evicts the least recently used, and
- * forgets a failure at once. For one context.
+ * A size-bounded cache of downloads, in which concurrent readers of the same name share one download. It evicts the
+ * least recently used entries, and does not cache failures. Not thread-safe: use it from one Vert.x context.
  */
 final class DownloadCache<V> {
-    /** Each entry counts as at least this part of the cache, because it may hold an open file. */
+    /**
+     * Limits the number of entries, because each may hold an open file. Every entry is charged at least the cache's
+     * size divided by this number.
+     */
     private static final int MAX_ENTRIES = 1_024;
 
     private static final int MAX_PENDING = 256;
 
-    /** No read-ahead begins while this many downloads are pending, so that it delays no reader for long. */
+    /**
+     * No read-ahead starts while this many downloads are pending, so that a download that a reader needs now does not
+     * queue for long.
+     */
     private static final int MAX_PENDING_FOR_READ_AHEAD = 48;
 
     private static final class Entry<V> {
-        /** It has no context, so a listener gets the value before anything can evict it. */
+        /**
+         * The result of the download. The promise is not bound to a context, so its listeners run synchronously, before
+         * the value can be evicted.
+         */
         final Promise<V> value = Promise.promise();
 
         final long bytes;
@@ -51,7 +60,10 @@ final class DownloadCache<V> {
         return entries.containsKey(name);
     }
 
-    /** Fails at once if pending downloads fill the cache. */
+    /**
+     * Returns the cached value, and starts its download if necessary. Fails at once if pending downloads leave no room
+     * for another.
+     */
     Future<V> get(String name, long size, Supplier<Future<V>> download) {
         Entry<V> entry = entries.get(name);
         if (entry == null) {
@@ -66,7 +78,10 @@ final class DownloadCache<V> {
         return entry.value.future();
     }
 
-    /** Begins a download if there is room. Unread entries take at most a quarter of the cache, or their successors would evict them. */
+    /**
+     * Starts a download that no reader needs yet, and returns false if there is no room for it. Entries that nobody has
+     * read may take at most a quarter of the cache; otherwise later read-aheads would evict them before they are used.
+     */
     boolean readAhead(String name, long size, Supplier<Future<V>> download) {
         return contains(name)
                 || (pending < MAX_PENDING_FOR_READ_AHEAD
@@ -98,7 +113,7 @@ final class DownloadCache<V> {
         return entry;
     }
 
-    /** Evicts finished downloads until the rest has at most this size. */
+    /** Evicts completed downloads, least recently used first, until the cache holds at most {@code targetBytes}. */
     void evictTo(long targetBytes) {
         for (Iterator<Entry<V>> oldest = entries.values().iterator(); bytes > targetBytes && oldest.hasNext(); ) {
             Entry<V> entry = oldest.next();

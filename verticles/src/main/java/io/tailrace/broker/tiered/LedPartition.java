@@ -31,38 +31,50 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A tiered partition during one leader epoch of this node. It takes one step at a time, and decides each from the newest
- * image, so a step with an unknown outcome needs no special care.
+ * Runs the uploads, the retention and the cleanup of one tiered partition, during one epoch in which this node is its
+ * leader.
+ *
+ * <p>Only one step runs at a time, and each step is chosen from the latest metadata. So a step whose outcome is
+ * unknown, as after a timeout, needs no special handling.
  */
 final class LedPartition {
     private static final Logger LOG = LoggerFactory.getLogger(LedPartition.class);
     private static final int MAX_OBJECT_BYTES = 64 << 20;
 
-    /** Objects on their way to a bucket take local space too. */
+    /**
+     * Objects are smaller when the disk is nearly full, because an upload to a bucket is first staged in a local file.
+     */
     private static final int MAX_OBJECT_BYTES_ON_LOW_DISK = 8 << 20;
 
     private static final long RETRY_MS = 5_000;
 
     /**
-     * The parts that all partitions share.
+     * The services that all tiered partitions of the node share.
      *
-     * @param throttle completes when an upload of that size may begin
+     * @param throttle takes the size of an upload, and completes when the rate limit allows it to start
      */
-    record Services(TieringRules rules, TieringPorts ports, StoreThreads threads, LongFunction<Future<?>> throttle) {}
+    record Services(
+            TieringSettings settings,
+            TieringDependencies dependencies,
+            StoreThreads threads,
+            LongFunction<Future<?>> throttle) {}
 
     private final PartitionKey key;
     private final int leaderEpoch;
     private final Services services;
-    private final TieringPorts ports;
+    private final TieringDependencies dependencies;
     private RemoteStorageConfig config;
 
-    /** The local log from {@link #describedFrom} on. It is kept, so that an idle log is not loaded again. */
+    /**
+     * The cached description of the local segments from offset {@link #describedFrom} on, or null if it is out of date.
+     * Caching it avoids reopening an idle log at every tick.
+     */
     private DescribeSegments.@Nullable Reply local;
 
     private long describedFrom;
     private boolean isBusy;
 
-    // Times are those of SteadyClock.
+    // This and the following times are readings of SteadyClock.
     private long nextUploadMs = Long.MIN_VALUE;
     private long nextSplitMs = Long.MIN_VALUE;
     private long nextSweepMs;
@@ -78,8 +90,9 @@ final class LedPartition {
         this.leaderEpoch = leaderEpoch;
         this.config = config;
         this.services = services;
-        this.ports = services.ports();
-        // The last leader may have left orphans. The jitter spreads the requests of a node that has just started.
+        this.dependencies = services.dependencies();
+        // Schedule an early sweep, because the previous leader may have uploaded objects that it never registered. The
+        // random delay keeps a node that has just started from sweeping all its partitions at once.
         this.nextSweepMs =
                 SteadyClock.nowMs() + Math.floorMod(ThreadLocalRandom.current().nextLong(), sweepDelayMs());
     }
@@ -102,10 +115,13 @@ final class LedPartition {
     }
 
     private @Nullable RemoteLog remote() {
-        return ports.metadata().image().remote().log(key.topicId(), key.partition());
+        return dependencies.metadata().image().remote().log(key.topicId(), key.partition());
     }
 
-    /** Returns null if the description of the local log does not continue the newest remote log. */
+    /**
+     * Returns the plan for retention and uploads. Returns null if there is no remote log yet, or if the cached
+     * description of the local segments is missing or does not start at the remote log's current end.
+     */
     private @Nullable TieringPlan plan() {
         RemoteLog remote = remote();
         return remote == null || local == null || describedFrom != remote.endOffset()
@@ -113,7 +129,10 @@ final class LedPartition {
                 : new TieringPlan(remote, local, config, System.currentTimeMillis());
     }
 
-    /** Takes the steps that do not need the store. Returns true if {@link #transfer} has work. */
+    /**
+     * Runs the steps that need no access to the remote store: describing the local segments and applying retention.
+     * Completes with true if {@link #transfer} has work to do.
+     */
     Future<Boolean> prepare() {
         if (isBusy) {
             return measureLag().map(false).otherwise(false);
@@ -132,7 +151,10 @@ final class LedPartition {
                 }));
     }
 
-    /** Keeps the lag current while a transfer hangs. A failure leaves the last value. */
+    /**
+     * Recomputes the upload lag, so that the metric stays current while a transfer hangs. If that fails, the lag keeps
+     * its previous value.
+     */
     private Future<?> measureLag() {
         RemoteLog remote = remote();
         return remote == null
@@ -151,7 +173,10 @@ final class LedPartition {
         lagBytes = due.stream().mapToLong(RetainedSegment::sizeBytes).sum();
     }
 
-    /** Takes one step that needs the store. Returns true if it has succeeded. */
+    /**
+     * Runs the next step that accesses the remote store: a split, a sweep or an upload. Completes with true if a step
+     * ran and succeeded.
+     */
     Future<Boolean> transfer() {
         return exclusively(() -> {
             Supplier<Future<Void>> next = nextTransfer();
@@ -201,7 +226,7 @@ final class LedPartition {
         if (remote.startOffset() > sweptStartOffset) {
             sweepSoon();
         }
-        if (ports.metadata().image().remote().storeId().isEmpty()) {
+        if (dependencies.metadata().image().remote().storeId().isEmpty()) {
             return null;
         }
         if (nowMs >= nextSplitMs
@@ -217,7 +242,10 @@ final class LedPartition {
                 : null;
     }
 
-    /** Lets retention see the oldest objects one by one. */
+    /**
+     * Replaces the oldest span of the remote log, which covers many objects, with the smaller spans that it was merged
+     * from. Retention deletes only whole spans, so this lets it delete objects individually.
+     */
     private Future<Void> split(RemoteLog remote) {
         RemoteSpan group = remote.spans().getFirst();
         return inStore(folder -> folder.members(LogFolder.of(key, remote), group))
@@ -229,13 +257,15 @@ final class LedPartition {
     }
 
     private Future<Void> sweep(RemoteLog remote) {
-        ClusterImage image = ports.metadata().image();
+        ClusterImage image = dependencies.metadata().image();
         return inStore(folder -> new Sweep(folder, image).log(key))
                 .onSuccess(missing -> {
-                    ports.status().succeeded(TieringStatus.Operation.DELETE, key.topicPartition());
+                    dependencies.status().succeeded(TieringStatus.Operation.DELETE, key.topicPartition());
                     sweptStartOffset = remote.startOffset();
-                    nextSweepMs = SteadyClock.nowMs() + services.rules().sweepIntervalMs();
-                    RemoteLog now = remote(); // another leader may have deleted objects on purpose meanwhile
+                    nextSweepMs = SteadyClock.nowMs() + services.settings().sweepIntervalMs();
+                    // Ignore the count if the log start has moved during the sweep: a newer leader may have deleted the
+                    // objects that seem to be missing.
+                    RemoteLog now = remote();
                     missingObjects = now != null && now.startOffset() == remote.startOffset() ? missing : 0;
                     if (missingObjects > 0) {
                         LOG.error(
@@ -257,7 +287,8 @@ final class LedPartition {
     }
 
     private long sweepDelayMs() {
-        return Math.min(services.rules().retentionCheckMs(), services.rules().sweepIntervalMs());
+        return Math.min(
+                services.settings().retentionCheckMs(), services.settings().sweepIntervalMs());
     }
 
     private Future<Void> upload(TieringPlan plan, long toExclusive) {
@@ -269,17 +300,20 @@ final class LedPartition {
                         : write(remote, read).andThen(written -> read.records().release()))
                 .compose(add -> change(add).onSuccess(added -> {
                     lastProgressMs = SteadyClock.nowMs();
-                    ports.status().succeeded(TieringStatus.Operation.UPLOAD, key.topicPartition());
-                    ports.status().uploaded(add.object().bytes());
+                    dependencies.status().succeeded(TieringStatus.Operation.UPLOAD, key.topicPartition());
+                    dependencies.status().uploaded(add.object().bytes());
                     if (hasFailedUpload) {
                         hasFailedUpload = false;
-                        sweepSoon(); // only now is the failed object sure to be an orphan
+                        // An earlier, failed upload may have left an object behind. A sweep can safely delete it only
+                        // now that a later upload is registered.
+                        sweepSoon();
                     }
                 }))
                 .onFailure(cause -> {
                     local = null;
                     nextUploadMs = SteadyClock.nowMs() + RETRY_MS;
-                    sweptStartOffset = -1; // the object may exist
+                    // Force a sweep, because the failed upload may have left an object in the store.
+                    sweptStartOffset = -1;
                     hasFailedUpload = true;
                     failed(TieringStatus.Operation.UPLOAD, cause);
                 });
@@ -300,39 +334,40 @@ final class LedPartition {
     }
 
     private void yieldToSyncs(long readNanos) {
-        long pauseNanos = ports.priority().pauseNanos(readNanos);
+        long pauseNanos = dependencies.priority().pauseNanos(readNanos);
         if (pauseNanos > 0) {
             LockSupport.parkNanos(pauseNanos);
         }
     }
 
-    /** Failures after the end of the epoch are expected. */
+    /** Reports a failure, unless this node has lost the leadership, in which case failures are expected. */
     private void failed(TieringStatus.Operation operation, Throwable cause) {
         if (isLeading()) {
-            ports.status().failed(operation, key.topicPartition(), cause);
+            dependencies.status().failed(operation, key.topicPartition(), cause);
         }
     }
 
     private boolean isLeading() {
-        return key.in(ports.metadata().image())
+        return key.in(dependencies.metadata().image())
                 .filter(it -> it.leaderEpoch() == leaderEpoch)
                 .isPresent();
     }
 
     private <T> Future<T> inStore(StoreThreads.Task<T> task) {
         return services.threads()
-                .run(ports.metadata().image().remote().storeId().orElseThrow(), folder -> {
+                .run(dependencies.metadata().image().remote().storeId().orElseThrow(), folder -> {
                     folder.check();
                     return task.run(folder);
                 });
     }
 
     private Future<Void> change(RemoteChange change) {
-        return ports.submit(new ControllerRequest.ChangeRemoteLog(key.topicId(), key.partition(), leaderEpoch, change));
+        return dependencies.submit(
+                new ControllerRequest.ChangeRemoteLog(key.topicId(), key.partition(), leaderEpoch, change));
     }
 
     private <R> Future<R> ask(LogRequest<R> request) {
-        return ports.bus().ask(ports.bus().shardOf(key), request);
+        return dependencies.bus().ask(dependencies.bus().shardOf(key), request);
     }
 
     private static <T> Future<T> refused(Errors error) {

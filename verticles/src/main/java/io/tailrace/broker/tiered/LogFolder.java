@@ -10,21 +10,21 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.Uuid;
 
-/** Names the folder of one remote log, and its objects. */
+/** Builds and parses the names of one remote log's folder and of the objects in it. */
 record LogFolder(Uuid topicId, int partition, long generation) {
     private static final Pattern FOLDER = Pattern.compile("([\\w-]{22})\\.(\\d{1,9})\\.(\\d{1,18})");
 
-    /** A directory may also have the temporary file of an unfinished upload. */
+    /** Matches an object's name. The suffix {@code .tmp} marks an unfinished upload to a store that is a directory. */
     private static final Pattern OBJECT =
             Pattern.compile("(\\d{20})-(\\d{1,10})-(\\p{XDigit}{16})-(\\d{1,10})(\\.tmp)?");
 
-    /** An entry of the folder. */
+    /** The name of an object in the folder, and the fields that are encoded in that name. */
     record Leaf(String name, long endOffset, int leaderEpoch, long nonce, int recordBytes) {
         boolean isUnfinished() {
             return name.endsWith(".tmp");
         }
 
-        /** Returns empty for a name that no node has written. */
+        /** Parses an object's name. Returns empty if it is not in the format that Tailrace writes. */
         static Optional<Leaf> parse(String name) {
             Matcher parts = OBJECT.matcher(name);
             try {
@@ -46,7 +46,7 @@ record LogFolder(Uuid topicId, int partition, long generation) {
         return new LogFolder(partition.topicId(), partition.partition(), log.generation());
     }
 
-    /** Returns empty for a name that no node has written. */
+    /** Parses a folder's name. Returns empty if it is not in the format that Tailrace writes. */
     static Optional<LogFolder> parse(String name) {
         Matcher parts = FOLDER.matcher(name);
         return parts.matches()
@@ -57,12 +57,15 @@ record LogFolder(Uuid topicId, int partition, long generation) {
                 : Optional.empty();
     }
 
-    /** The name locates the index, so an object can be read without the metadata. */
+    /**
+     * Returns the name of an object. It includes {@code recordBytes}, the position of the object's index, so the object
+     * can be read without the cluster's metadata.
+     */
     static String leaf(long endOffset, int leaderEpoch, long nonce, int recordBytes) {
         return String.format(Locale.ROOT, "%020d-%d-%016x-%d", endOffset, leaderEpoch, nonce, recordBytes);
     }
 
-    /** Returns the name of the span's last object. */
+    /** Returns the name of the last object in the span. */
     static String leaf(RemoteSpan span) {
         return leaf(
                 span.endOffset(),

@@ -14,11 +14,11 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The index at the end of an object; docs/storage-format.md has its bytes.
+ * The index that is stored at the end of each remote object. docs/storage-format.md describes its format.
  *
- * @param maxTimestampMs as in {@link RemoteSpan}
- * @param aborted the aborted transactions that overlap the object, by first offset
- * @param siblings the earlier members of the groups that this object completes, in offset order
+ * @param maxTimestampMs the greatest timestamp in the object, or the time of the upload if no batch has one
+ * @param aborted the aborted transactions that overlap the object, sorted by first offset
+ * @param siblings the earlier spans that were merged with this object when it was added to the log, in offset order
  */
 record ObjectIndex(
         long startOffset,
@@ -31,7 +31,7 @@ record ObjectIndex(
     private static final int BLOCK_BYTES = 24;
     private static final int ABORTED_BYTES = 24;
 
-    /** Whole batches, and the unit of downloads. */
+    /** A range of an object that consists of whole batches. It is the smallest unit that is downloaded and cached. */
     record Block(int position, int bytes, int crc, long endOffset, long maxTimestampMs) {
         int endPosition() {
             return position + bytes;
@@ -44,7 +44,7 @@ record ObjectIndex(
         return (int) crc.getValue();
     }
 
-    /** Returns the span of the given level that ends with this object. At level 0 it is this object alone. */
+    /** Returns the span of the given merge level that ends with this object. A span of level 0 is this object alone. */
     RemoteSpan span(RemoteSpan.ObjectRef object, int level) {
         List<RemoteSpan> parts = new ArrayList<>(siblings);
         parts.removeIf(sibling -> sibling.level() >= level);

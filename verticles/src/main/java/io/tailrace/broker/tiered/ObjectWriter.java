@@ -20,20 +20,23 @@ import java.util.List;
 import java.util.function.LongConsumer;
 
 /**
- * Copies batches of a segment into one object, and reads it back. It blocks, and its thread must not be interrupted,
- * because that would close the segment's file.
+ * Uploads batches of a local segment as one remote object, and downloads the object again to verify it. It does
+ * blocking I/O. Its thread must not be interrupted, because an interrupt closes the segment's file channel.
  *
- * @param leaderEpoch the epoch in which this node leads
- * @param afterRead gets the nanoseconds of each read of the segment, and pauses if producers need the disk
+ * @param leaderEpoch the epoch in which this node leads the partition
+ * @param afterRead is called with the duration of each segment read, in nanoseconds; it pauses the upload if producers
+ *     need the disk
  */
 record ObjectWriter(ClusterFolder folder, LogFolder logFolder, RemoteLog log, int leaderEpoch, LongConsumer afterRead) {
-    /** A block has at most this size, or one batch. */
+    /**
+     * The maximum size of a block, the unit in which objects are downloaded. A larger batch gets a block of its own.
+     */
     static final int BLOCK_BYTES = 1 << 20;
 
     /**
-     * Returns the change that adds the verified object to the log.
+     * Uploads and verifies the object, and returns the metadata change that appends it to the remote log.
      *
-     * @throws StorageException if the segment is corrupt or unreadable
+     * @throws StorageException if the local segment is corrupt or unreadable
      */
     RemoteChange.Add write(LogRead.Records records, List<AbortedTransaction> aborted, long nonce, long nowMs)
             throws IOException {
@@ -82,7 +85,10 @@ record ObjectWriter(ClusterFolder folder, LogFolder logFolder, RemoteLog log, in
         return new RemoteChange.Add(log.generation(), span, log.nextSiblings(), lastEpoch);
     }
 
-    /** Returns bytes that begin with a whole batch: in {@code buffer}, or in a new one if that batch is larger. */
+    /**
+     * Reads from {@code position} on, and returns a buffer that contains at least one whole batch. That is
+     * {@code buffer}, unless the first batch is too large for it.
+     */
     private ByteBuffer readBatches(LogSlice.OfFile slice, int position, ByteBuffer buffer) {
         int left = slice.sizeBytes() - position;
         read(slice, position, buffer.clear().limit(Math.min(buffer.capacity(), left)));

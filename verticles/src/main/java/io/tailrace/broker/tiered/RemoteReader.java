@@ -24,29 +24,35 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Reads remote logs through a cache of indexes in memory, and one of blocks on disk. All state belongs to its event loop. */
+/**
+ * Reads records from the remote store. It caches the indexes of objects in memory, and downloaded blocks on disk. All
+ * state is confined to this verticle's event loop.
+ */
 public final class RemoteReader extends VerticleBase implements RemoteStore {
     private static final int THREADS = 8;
 
     /** The read-ahead doubles with each block that is read in sequence, up to this number of blocks. */
     private static final int MAX_READ_AHEAD_BLOCKS = 32;
 
-    /** The rate of a store with a high latency depends on the bytes in flight. */
+    /**
+     * The maximum number of blocks that one read-ahead request downloads. Larger requests raise the throughput of a
+     * store with a high latency.
+     */
     private static final int BLOCKS_PER_REQUEST = 4;
 
     private static final int MAX_SEQUENCES = 1_024;
 
-    /** Counts encoded bytes; decoded indexes take about three times as much. */
+    /** The size of the index cache, counted in encoded bytes. Decoded indexes take about three times as much heap. */
     private static final int INDEX_CACHE_BYTES = 4 << 20;
 
-    /** A block, and the object that has it. */
-    private record Place(String object, ObjectIndex index, ObjectIndex.Block block) {
+    /** A block, with the name and the index of the object that contains it. */
+    private record BlockLocation(String object, ObjectIndex index, ObjectIndex.Block block) {
         String name() {
             return object + "@" + block.position();
         }
     }
 
-    private final TieringRules rules;
+    private final TieringSettings settings;
     private final Supplier<ObjectStore> stores;
     private final MetadataView metadata;
     private final Disk disk;
@@ -55,27 +61,34 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
     private final DownloadCache<List<RemoteSpan>> groups = new DownloadCache<>(INDEX_CACHE_BYTES, evicted -> {});
     private final DownloadCache<CachedBlock> blocks;
 
-    /** The read-ahead of each sequential reader, by the folder and offset at which it continues. */
+    /**
+     * The current read-ahead, in blocks, of each sequential reader. The key is the log's folder and the offset that the
+     * reader is expected to request next.
+     */
     private final LinkedHashMap<String, Integer> sequences = new LinkedHashMap<>();
 
     private StoreThreads threads;
     private long nextFile;
 
-    @SuppressWarnings("NullAway.Init") // the fields of a verticle are set by start
+    @SuppressWarnings("NullAway.Init") // start() initializes the remaining fields
     public RemoteReader(
-            TieringRules rules, Supplier<ObjectStore> stores, MetadataView metadata, Disk disk, TieringStatus status) {
-        this.rules = rules;
+            TieringSettings settings,
+            Supplier<ObjectStore> stores,
+            MetadataView metadata,
+            Disk disk,
+            TieringStatus status) {
+        this.settings = settings;
         this.stores = stores;
         this.metadata = metadata;
         this.disk = disk;
         this.status = status;
         this.blocks = new DownloadCache<>(
-                rules.cacheBytes(), evicted -> evicted.file().release());
+                settings.cacheBytes(), evicted -> evicted.file().release());
     }
 
     @Override
     public Future<?> start() {
-        threads = new StoreThreads(vertx, "tailrace-remote-download", THREADS, stores.get(), rules.secret());
+        threads = new StoreThreads(vertx, "tailrace-remote-download", THREADS, stores.get(), settings.secret());
         return Future.succeededFuture();
     }
 
@@ -89,7 +102,7 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
         LogFolder folder = LogFolder.of(partition, log);
         return onContext(
                 partition, () -> find(folder, log, offset, Long.MIN_VALUE).compose(found -> {
-                    Place place = found.orElseThrow();
+                    BlockLocation place = found.orElseThrow();
                     Future<RemoteBatches> batches =
                             use(place, block -> block.open(place.index().aborted()));
                     long next = place.block().endOffset();
@@ -104,7 +117,10 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
                 }));
     }
 
-    /** Requests end at fixed blocks, so that a window that moves by one block does not fetch them one by one. */
+    /**
+     * Prefetches about {@code count} blocks from {@code offset} on. Each request ends at a multiple of
+     * {@link #BLOCKS_PER_REQUEST}; otherwise a reader that advances by one block would cause one request per block.
+     */
     private void readAhead(LogFolder folder, RemoteLog log, long offset, int count) {
         find(folder, log, offset, Long.MIN_VALUE)
                 .onSuccess(found -> found.ifPresent(first -> {
@@ -119,13 +135,16 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
                 }));
     }
 
-    /** Returns false if the cache has no more room. A failure is left to the reader that needs the block. */
-    private boolean readAhead(Place first, List<ObjectIndex.Block> adjacent) {
+    /**
+     * Prefetches adjacent blocks in one request, and returns false if the cache has no room for all of them. A failed
+     * prefetch is ignored; the reader that needs the block downloads it again.
+     */
+    private boolean readAhead(BlockLocation first, List<ObjectIndex.Block> adjacent) {
         List<ObjectIndex.Block> wanted = new ArrayList<>();
         Promise<List<CachedBlock>> downloaded = Promise.promise();
         boolean hasRoom = true;
         for (ObjectIndex.Block block : adjacent) {
-            String name = new Place(first.object(), first.index(), block).name();
+            String name = new BlockLocation(first.object(), first.index(), block).name();
             int index = wanted.size();
             if (blocks.contains(name)) {
                 if (index > 0) {
@@ -161,14 +180,16 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
                                                 folder, log, found.get().block().endOffset(), timestampMs)));
     }
 
-    /** Finds the first block that ends above the offset, and has a timestamp of at least {@code timestampMs}. */
-    private Future<Optional<Place>> find(LogFolder folder, RemoteLog log, long offset, long timestampMs) {
+    /**
+     * Finds the first block that ends after {@code offset} and contains a timestamp of at least {@code timestampMs}.
+     */
+    private Future<Optional<BlockLocation>> find(LogFolder folder, RemoteLog log, long offset, long timestampMs) {
         return offset >= log.endOffset()
                 ? Future.succeededFuture(Optional.empty())
                 : find(folder, log, log.spans(), offset, timestampMs);
     }
 
-    private Future<Optional<Place>> find(
+    private Future<Optional<BlockLocation>> find(
             LogFolder folder, RemoteLog log, List<RemoteSpan> spans, long offset, long timestampMs) {
         RemoteSpan span = spans.stream()
                 .filter(it -> it.endOffset() > offset && it.maxTimestampMs() >= timestampMs)
@@ -186,12 +207,15 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
                 .compose(index -> index.blocks().stream()
                         .filter(it -> it.endOffset() > offset && it.maxTimestampMs() >= timestampMs)
                         .findFirst()
-                        .map(block -> Future.succeededFuture(Optional.of(new Place(object, index, block))))
+                        .map(block -> Future.succeededFuture(Optional.of(new BlockLocation(object, index, block))))
                         .orElseGet(() -> find(folder, log, span.endOffset(), timestampMs)));
     }
 
-    /** Runs work on a cached block, on a thread that never waits for the store. */
-    private <T> Future<T> use(Place place, Function<CachedBlock, T> work) {
+    /**
+     * Downloads the block unless it is cached, and then applies {@code work} to it. The work runs on a general worker
+     * thread, so it cannot queue behind requests to a hanging store.
+     */
+    private <T> Future<T> use(BlockLocation place, Function<CachedBlock, T> work) {
         return blocks.get(place.name(), place.block().bytes(), () -> download(place.object(), List.of(place.block()))
                         .map(List::getFirst))
                 .compose(block -> {
@@ -202,11 +226,11 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
     }
 
     private Future<List<CachedBlock>> download(String object, List<ObjectIndex.Block> adjacent) {
-        Path file = rules.cacheDirectory().resolve("remote-block-" + nextFile++ + ".tmp");
+        Path file = settings.cacheDirectory().resolve("remote-block-" + nextFile++ + ".tmp");
         return inStore(folder -> {
-                    if (disk.usableBytes(rules.cacheDirectory()) < rules.minFreeBytes() / 2) {
+                    if (disk.usableBytes(settings.cacheDirectory()) < settings.minFreeBytes() / 2) {
                         throw new StorageException(
-                                Kind.NO_SPACE, rules.cacheDirectory() + " has no room for downloads");
+                                Kind.NO_SPACE, settings.cacheDirectory() + " has no room for downloads");
                     }
                     byte[] batches = folder.read(object, adjacent);
                     status.downloaded(batches.length);
@@ -224,7 +248,9 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
             try {
                 return task.run(folder);
             } catch (DamagedObjectException damaged) {
-                folder.check(); // a missing mount or another secret looks like damage
+                // Report the real cause if the object only seems damaged, because the store is not mounted or the
+                // secret is wrong.
+                folder.check();
                 throw damaged;
             }
         });

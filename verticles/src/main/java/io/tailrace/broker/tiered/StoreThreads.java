@@ -15,9 +15,12 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.Uuid;
 
-/** Runs blocking calls of the store on threads of their own, for one context. Callers bound the number of calls. */
+/**
+ * Runs blocking calls to the remote store on a dedicated thread pool. Use it from one Vert.x context. The queue is
+ * unbounded, so callers must limit their calls in flight.
+ */
 final class StoreThreads {
-    /** Work on the cluster's folder. */
+    /** A blocking operation on the cluster's folder in the remote store. */
     @FunctionalInterface
     interface Task<T> {
         T run(ClusterFolder folder) throws IOException;
@@ -27,16 +30,20 @@ final class StoreThreads {
     private final Optional<String> secret;
     private final WorkerExecutor executor;
     private final Set<Future<?>> running = new LinkedHashSet<>();
-    /** The folder of the last call, which keeps its derived key. */
+    /**
+     * Caches the folder that the previous call used, so that its encryption key is not derived again. Has at most one
+     * entry.
+     */
     private final Map<Uuid, ClusterFolder> folders = new HashMap<>();
 
     private boolean isClosed;
 
-    /** @param store is closed with this object */
+    /** @param store the connection to the remote store, which {@link #close} closes */
     StoreThreads(Vertx vertx, String name, int threads, ObjectStore store, Optional<String> secret) {
         this.store = store;
         this.secret = secret;
-        this.executor = vertx.createSharedWorkerExecutor(name, threads, 1, TimeUnit.DAYS); // requests have own timeouts
+        // The long execution limit disables the blocked-thread warning; store requests have their own timeouts.
+        this.executor = vertx.createSharedWorkerExecutor(name, threads, 1, TimeUnit.DAYS);
     }
 
     <T> Future<T> run(Uuid storeId, Task<T> task) {
@@ -50,7 +57,10 @@ final class StoreThreads {
         return result.andThen(done -> running.remove(result));
     }
 
-    /** Fails the calls, and waits for their threads. Closing the executor earlier would interrupt the reads of segments. */
+    /**
+     * Closes the store, which fails the running calls, and closes the thread pool once they have returned. Closing the
+     * pool first would interrupt threads that read segments, and an interrupt closes the segment's file.
+     */
     Future<?> close() {
         isClosed = true;
         store.close();

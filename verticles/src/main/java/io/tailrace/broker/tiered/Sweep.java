@@ -16,14 +16,20 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Deletes the objects that an image does not list, and that no later image can list. The image may be of any age, so a
- * deposed leader does no harm. Names that no node has written stay. Methods block.
+ * Deletes garbage from the remote store: objects that the given metadata image does not reference, and that no later
+ * image can reference.
+ *
+ * <p>This is safe with an outdated image, so a former leader that still sweeps does no harm. Files whose names are not
+ * in Tailrace's format are left alone. The methods do blocking I/O.
  */
 record Sweep(ClusterFolder folder, ClusterImage image) {
-    /** Bounds the names in memory. A folder with more garbage is listed again. */
+    /**
+     * The maximum number of object names to collect for deletion in one listing, which bounds the memory. If there are
+     * more, the folder is listed again.
+     */
     private static final int MAX_NAMES = 10_000;
 
-    /** Deletes the folders of logs that have ended, and returns their number. */
+    /** Deletes the folders of remote logs that the metadata no longer has, and returns how many it found. */
     int endedLogs() throws IOException {
         List<LogFolder> ended = new ArrayList<>();
         folder.list("", name -> LogFolder.parse(name).filter(this::hasEnded).ifPresent(ended::add));
@@ -32,23 +38,29 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
             try {
                 folder.delete(log.name());
             } catch (DirectoryNotEmptyException foreignFiles) {
-                // An upload that ends now is deleted by the next sweep.
+                // The folder has a foreign file, or an upload has just completed. The next sweep deletes that upload.
             }
         }
         return ended.size();
     }
 
-    /** A log of a later generation than the image's version has begun since. */
+    /**
+     * Returns true if the log that owns this folder no longer exists. A generation above the image's version means that
+     * the log was created after the image, so its folder must stay.
+     */
     private boolean hasEnded(LogFolder log) {
         RemoteLog current = image.remote().log(log.topicId(), log.partition());
         return log.generation() <= image.version() && (current == null || current.generation() != log.generation());
     }
 
     /**
-     * Deletes the expired objects and the orphans of one log. A group is examined only if the folder has another number of
-     * objects for it than it should, so the usual sweep lists the folder once and reads nothing.
+     * Deletes a partition's expired objects, and its orphans: objects that were uploaded but never registered in the
+     * metadata.
      *
-     * @return the number of listed objects that the store lacks
+     * <p>The index of a merged span is read only if the folder has too many objects in the span's range, or if the span
+     * has partly expired. So a typical sweep lists the folder once and downloads nothing.
+     *
+     * @return the number of objects that the metadata references but the store does not have
      */
     long log(PartitionKey partition) throws IOException {
         RemoteLog log = image.remote().log(partition.topicId(), partition.partition());
@@ -68,11 +80,13 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
                     return true;
                 }
                 if (leaf.endOffset() > log.endOffset()) {
-                    return leaf.leaderEpoch() < leaderEpoch; // the current leader may be about to add its object
+                    // The object lies beyond the end of the remote log. Keep it if the current leader has uploaded it,
+                    // because that leader may be about to register it.
+                    return leaf.leaderEpoch() < leaderEpoch;
                 }
                 Map.Entry<Long, RemoteSpan> next = byEnd.ceilingEntry(leaf.endOffset());
                 if (next == null || next.getValue().startOffset() >= leaf.endOffset()) {
-                    return false; // an earlier round has settled it
+                    return false; // an earlier pass of this loop has already checked the object
                 }
                 RemoteSpan span = next.getValue();
                 boolean isOrphan = !span.isGroup() && !leaf.name().equals(LogFolder.leaf(span));

@@ -5,7 +5,10 @@ import io.vertx.core.Future;
 import java.util.LinkedHashSet;
 import java.util.function.Function;
 
-/** Runs a limited number of asynchronous tasks at once, in order. Each subject waits in it at most once. For one context. */
+/**
+ * Runs an asynchronous task for each queued item, in order, with a limit on the tasks in flight. Adding an item that is
+ * already waiting has no effect. Use it from one Vert.x context.
+ */
 final class TaskQueue<S> {
     private final int maxRunning;
     private final Function<S, Future<?>> task;
@@ -13,7 +16,7 @@ final class TaskQueue<S> {
     private int running;
     private boolean isStarting;
 
-    /** @param task handles its own failures */
+    /** @param task starts the work for one item. The queue ignores a failed result, so the task must handle it */
     TaskQueue(int maxRunning, Function<S, Future<?>> task) {
         this.maxRunning = maxRunning;
         this.task = task;
@@ -30,7 +33,9 @@ final class TaskQueue<S> {
 
     private void startTasks() {
         if (isStarting) {
-            return; // a task has ended at once; the loop below continues without recursion
+            // A task has completed synchronously and called this method again. The running loop starts the next task,
+            // which avoids deep recursion.
+            return;
         }
         isStarting = true;
         try {

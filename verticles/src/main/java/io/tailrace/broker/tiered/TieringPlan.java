@@ -11,15 +11,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Decides retention and uploads for one partition.
+ * Decides which records of a tiered partition have expired, and which segments to upload.
  *
- * @param local the leader's log from the end of {@code remote} on, so that no byte counts twice
+ * @param local the leader's local segments from the end offset of {@code remote} on, so that no bytes are counted both
+ *     as remote and as local
  */
 record TieringPlan(RemoteLog remote, DescribeSegments.Reply local, RemoteStorageConfig config, long nowMs) {
-    /** Returns the offset at which the partition should start. */
+    /**
+     * Returns the log start offset that results from applying retention to the remote and the local records together.
+     */
     long startOffset() {
         if (local.localStartOffset() > remote.endOffset()) {
-            return local.localStartOffset(); // records were deleted before their upload, so all earlier ones are too
+            // Local records were deleted before they were uploaded, so the older records in the remote store are
+            // obsolete too.
+            return local.localStartOffset();
         }
         List<RetainedSegment> all = new ArrayList<>();
         remote.spans()
@@ -30,7 +35,10 @@ record TieringPlan(RemoteLog remote, DescribeSegments.Reply local, RemoteStorage
         return count == 0 ? remote.startOffset() : all.get(count - 1).endOffset();
     }
 
-    /** Returns the segments to upload now. The active one is among them once the local retention has passed it. */
+    /**
+     * Returns the segments that are due for upload. This includes the active segment once its newest record is older
+     * than the local retention time.
+     */
     List<RetainedSegment> dueSegments() {
         if (config.isCopyDisabled()) {
             return List.of();

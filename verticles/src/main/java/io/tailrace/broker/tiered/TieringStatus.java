@@ -20,12 +20,15 @@ public final class TieringStatus {
     private static final Logger LOG = LoggerFactory.getLogger(TieringStatus.class);
     private static final long WARNING_INTERVAL_MS = 60_000;
 
-    /** Longer than the time between two attempts at a store that hangs. */
-    private static final long PROBLEM_MS = 120_000;
+    /**
+     * How long a failure is reported as a problem. It exceeds the time between two attempts on a hanging store, so the
+     * report does not flap.
+     */
+    private static final long PROBLEM_EXPIRY_MS = 120_000;
 
     private static final int MAX_FAILURES = 1_000;
 
-    /** The work that can fail. */
+    /** The kinds of access to the remote store. Failures are counted and reported separately for each. */
     public enum Operation {
         CHECK("cannot use the remote store"),
         UPLOAD("cannot upload to the remote store"),
@@ -46,12 +49,15 @@ public final class TieringStatus {
     private final Map<Operation, Long> errors = new EnumMap<>(Operation.class);
     private final Map<Operation, Long> warnedMs = new EnumMap<>(Operation.class);
 
-    /** The last failure of each partition or store that has not succeeded since, oldest first. */
+    /**
+     * For each operation, the latest failure of each partition (or of the store as a whole), oldest first. A success
+     * removes the entry.
+     */
     private final Map<Operation, SequencedMap<Object, Failure>> failures = new EnumMap<>(Operation.class);
 
     private volatile Map<String, Totals> topics = Map.of();
 
-    /** Returns the sums over the partitions that this node leads. */
+    /** Returns the remote bytes, upload lag and missing objects of all partitions that this node leads. */
     public Totals totals() {
         return topics.values().stream().reduce(Totals.NONE, Totals::plus);
     }
@@ -72,13 +78,18 @@ public final class TieringStatus {
         return errors.getOrDefault(operation, 0L);
     }
 
-    /** @param withCauses false for the public, because a cause names the store and its objects */
+    /**
+     * Returns a message for each current problem.
+     *
+     * @param withCauses whether to include the causes. Pass false for unauthenticated callers, because a cause reveals
+     *     the names of the store and its objects
+     */
     public synchronized List<String> problems(boolean withCauses) {
         List<String> problems = new ArrayList<>();
         long nowMs = SteadyClock.nowMs();
         failures.forEach((operation, bySubject) -> {
             Map.Entry<Object, Failure> last = bySubject.lastEntry();
-            if (last != null && nowMs - last.getValue().atMs < PROBLEM_MS) {
+            if (last != null && nowMs - last.getValue().atMs < PROBLEM_EXPIRY_MS) {
                 problems.add(operation.problem + " (last failure " + (nowMs - last.getValue().atMs) / 1_000 + " s ago)"
                         + (withCauses ? ": " + last.getKey() + ": " + last.getValue().cause : ""));
             }
@@ -109,7 +120,10 @@ public final class TieringStatus {
         downloadedBytes.addAndGet(bytes);
     }
 
-    /** Counts a failure, and logs one a minute for each operation. */
+    /**
+     * Records a failure. Logs at most one warning per minute for each operation, but every unexpected runtime
+     * exception.
+     */
     synchronized void failed(Operation operation, Object subject, Throwable cause) {
         errors.merge(operation, 1L, Long::sum);
         long nowMs = SteadyClock.nowMs();

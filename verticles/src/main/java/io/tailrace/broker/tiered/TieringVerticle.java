@@ -22,7 +22,7 @@ import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps a {@link LedPartition} for each tiered partition that this node leads, and lets them take turns. */
+/** Keeps a {@link LedPartition} for each tiered partition that this node leads, and schedules their work in turn. */
 public final class TieringVerticle extends VerticleBase {
     /** Kafka's key for the node's upload rate. It can change at run time. */
     public static final String RATE_KEY = "remote.log.manager.copy.max.bytes.per.second";
@@ -32,22 +32,22 @@ public final class TieringVerticle extends VerticleBase {
     private static final int MAX_TRANSFERS = 4;
     private static final int MAX_PREPARATIONS = 16;
 
-    private final TieringRules rules;
-    private final TieringPorts ports;
+    private final TieringSettings settings;
+    private final TieringDependencies dependencies;
     private final TaskQueue<LedPartition> preparations = new TaskQueue<>(MAX_PREPARATIONS, this::prepare);
     private final TaskQueue<LedPartition> transfers = new TaskQueue<>(MAX_TRANSFERS, this::transfer);
     private Map<PartitionKey, LedPartition> led = new LinkedHashMap<>();
     private LedPartition.Services services;
-    private FolderCare folder;
+    private FolderMaintenance folder;
     private long throttledUntilMs = Long.MIN_VALUE;
     private long tickId;
     private boolean isTicking;
     private boolean isStopped;
 
-    @SuppressWarnings("NullAway.Init") // the fields of a verticle are set by start
-    public TieringVerticle(TieringRules rules, TieringPorts ports) {
-        this.rules = rules;
-        this.ports = ports;
+    @SuppressWarnings("NullAway.Init") // start() initializes the remaining fields
+    public TieringVerticle(TieringSettings settings, TieringDependencies dependencies) {
+        this.settings = settings;
+        this.dependencies = dependencies;
     }
 
     @Override
@@ -56,10 +56,10 @@ public final class TieringVerticle extends VerticleBase {
                 vertx,
                 "tailrace-remote-upload",
                 MAX_TRANSFERS + 1,
-                ports.stores().get(),
-                rules.secret());
-        services = new LedPartition.Services(rules, ports, threads, this::throttle);
-        folder = new FolderCare(rules, ports, threads);
+                dependencies.stores().get(),
+                settings.secret());
+        services = new LedPartition.Services(settings, dependencies, threads, this::throttle);
+        folder = new FolderMaintenance(settings, dependencies, threads);
         tickId = Metronome.setPeriodic(vertx, TICK_MS, this::tick);
         return Future.succeededFuture();
     }
@@ -72,12 +72,12 @@ public final class TieringVerticle extends VerticleBase {
     }
 
     private void tick() {
-        ClusterImage image = ports.metadata().image();
+        ClusterImage image = dependencies.metadata().image();
         boolean hasTieredTopics = image.topics().values().stream().anyMatch(RemoteImage::isTiered);
         folder.tick(image, hasTieredTopics);
         if (!isTicking && (hasTieredTopics || !led.isEmpty())) {
             isTicking = true;
-            Future.all(ports.bus().askAll(new DescribePartitions()))
+            Future.all(dependencies.bus().askAll(new DescribePartitions()))
                     .onComplete(described -> isTicking = false)
                     .onSuccess(shards -> update(shards.list()))
                     .onFailure(cause -> LOG.debug("the shards are not available", cause));
@@ -87,18 +87,18 @@ public final class TieringVerticle extends VerticleBase {
     private void update(List<DescribePartitions.Reply> shards) {
         Map<PartitionKey, Long> highWatermarks = new HashMap<>();
         shards.forEach(shard -> shard.partitions().forEach(it -> highWatermarks.put(it.key(), it.highWatermark())));
-        ClusterImage image = ports.metadata().image();
+        ClusterImage image = dependencies.metadata().image();
         Map<PartitionKey, LedPartition> before = led;
         led = new LinkedHashMap<>();
         for (TopicImage topic : image.topics().values()) {
             if (RemoteImage.isTiered(topic)) {
                 RemoteStorageConfig config =
-                        RemoteStorageConfig.of(ports.layers().apply(image), topic.configs());
+                        RemoteStorageConfig.of(dependencies.layers().apply(image), topic.configs());
                 for (PartitionImage partition : topic.partitions()) {
                     PartitionKey key = PartitionKey.of(topic, partition.index());
                     long highWatermark = highWatermarks.getOrDefault(key, 0L);
                     boolean isUsed = highWatermark > 0 || image.remote().log(topic.id(), partition.index()) != null;
-                    if (partition.leader() == ports.nodeId() && isUsed) {
+                    if (partition.leader() == dependencies.nodeId() && isUsed) {
                         LedPartition known = before.get(key);
                         LedPartition now = known != null && known.leaderEpoch() == partition.leaderEpoch()
                                 ? Objects.requireNonNull(before.remove(key))
@@ -114,7 +114,7 @@ public final class TieringVerticle extends VerticleBase {
         led.values().forEach(preparations::add);
         Map<String, TieringReport.Totals> byTopic = new TreeMap<>();
         led.forEach((key, partition) -> byTopic.merge(key.topic(), partition.totals(), TieringReport.Totals::plus));
-        ports.status().update(byTopic);
+        dependencies.status().update(byTopic);
     }
 
     private Future<?> prepare(LedPartition partition) {
@@ -127,7 +127,10 @@ public final class TieringVerticle extends VerticleBase {
                 });
     }
 
-    /** A partition with more work queues again, so that a long backlog delays no other partition. */
+    /**
+     * Runs one transfer of the partition. After a success the partition goes to the back of the queue, so that its
+     * backlog does not starve other partitions.
+     */
     private Future<?> transfer(LedPartition partition) {
         return isStopped
                 ? Future.succeededFuture()
@@ -139,7 +142,8 @@ public final class TieringVerticle extends VerticleBase {
     }
 
     private Future<?> throttle(long bytes) {
-        String rate = ports.layers().apply(ports.metadata().image()).value(RATE_KEY);
+        String rate =
+                dependencies.layers().apply(dependencies.metadata().image()).value(RATE_KEY);
         long nowMs = SteadyClock.nowMs();
         long beginMs = Math.max(nowMs, throttledUntilMs);
         throttledUntilMs = beginMs + (rate == null ? 0 : bytes * 1_000 / Long.parseLong(rate.strip()));

@@ -11,11 +11,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 
-/** The state of tiered storage on all nodes. */
+/** The admin route that reports the state of tiered storage on all nodes. */
 record TieringPage(int nodeId, MetadataView metadata, KafkaApis apis) {
     private static final short VERSION = 4;
 
-    /** The other nodes are asked only if this one has a store. */
+    /** Collects the state of all nodes. If this node has no remote store, the other nodes are not queried. */
     Future<JsonObject> status(AdminCall call) {
         return ask(nodeId, call).compose(own -> {
             AdminException.check(own.errorCode(), own.errorMessage());

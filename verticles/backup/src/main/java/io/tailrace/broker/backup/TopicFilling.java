@@ -138,7 +138,9 @@ record TopicFilling(BackupDependencies services, FolderCache folders, Deadlines 
                     boolean hasDeletedRecords = batch.baseOffset() < copy.start();
                     append(partition, leaderEpoch, batches.position(batch.position()));
                     if (hasDeletedRecords) {
-                        align(partition, leaderEpoch, copy.start()); // before tiering uploads them
+                        // Advance the log start now, so that tiered storage does not upload records that were already
+                        // deleted.
+                        align(partition, leaderEpoch, copy.start());
                     }
                     break;
                 }
@@ -165,7 +167,10 @@ record TopicFilling(BackupDependencies services, FolderCache folders, Deadlines 
         return result.endOffset();
     }
 
-    /** A tiered topic waits for its uploads to free the disk, because a new attempt would download everything again. */
+    /**
+     * Appends batches to the partition. If a tiered topic gets a storage error, it waits for uploads to free disk space
+     * and retries. Failing instead would restart the restore, which downloads everything again.
+     */
     private void append(PartitionKey partition, int leaderEpoch, ByteBuffer batches) throws IOException {
         boolean isTiered = services.metadata()
                 .image()

@@ -39,7 +39,7 @@ public record RestoreOptions(boolean partial, int schemaIdsToSkip) {
                         .toList());
     }
 
-    /** Returns the tiered topics, by name. They may be larger than the disks. */
+    /** Returns the topics that use tiered storage, sorted by name. They may be too large for the local disks. */
     public static List<TopicImage> tieredTopics(ClusterImage cluster) {
         return new TreeMap<>(cluster.topics())
                 .values().stream().filter(RemoteImage::isTiered).toList();

@@ -108,7 +108,8 @@ public final class RestoredCluster {
             case MetadataRecord.ClusterFormed it -> Optional.empty();
             case MetadataRecord.BrokerRegistered it -> Optional.empty();
             case MetadataRecord.BrokerLeaving it -> Optional.empty();
-            // The old cluster may still delete its remote objects. The backup has their records too.
+            // Do not adopt the remote store of the old cluster, which may still delete objects in it. The backup has
+            // its own copy of those records.
             case MetadataRecord.RemoteStoreClaimed it -> Optional.empty();
             case MetadataRecord.RemoteLogChanged it -> Optional.empty();
             case MetadataRecord.TopicCreated it -> isLeftOut(it.name()) ? Optional.empty() : Optional.of(topic(it));

@@ -9,12 +9,12 @@ import java.util.Optional;
  * The node's settings for tiered storage.
  *
  * @param timeoutMs a request to the store fails when it makes no progress for this time
- * @param spool a directory for objects on their way to a bucket
- * @param minFreeBytes the reserve of the cache's directory, of which the cache may use half
- * @param retentionCheckMs the minimum time between two sweeps of a partition
- * @param sweepIntervalMs the maximum time between them
+ * @param spool the local directory in which objects are staged before their upload to a bucket
+ * @param minFreeBytes the free space that the log directory reserves; downloads fail when less than half of it is left
+ * @param retentionCheckMs the minimum time between two sweeps, which delete a partition's garbage from the store
+ * @param sweepIntervalMs the maximum time between two sweeps of a partition
  */
-public record TieringRules(
+public record TieringSettings(
         StoreAddress address,
         Optional<String> secret,
         long timeoutMs,
@@ -27,6 +27,6 @@ public record TieringRules(
     /** Omits the secret, so that it never reaches a log. */
     @Override
     public String toString() {
-        return "TieringRules[" + address + "]";
+        return "TieringSettings[" + address + "]";
     }
 }

@@ -13,14 +13,19 @@ import java.util.function.Consumer;
 import java.util.stream.LongStream;
 
 /**
- * A group whose last object is missing or damaged. Only that object lists the other members, so they are found by their
- * names. The loss of one object then costs only its own records. Methods block.
+ * Rebuilds the members of a merged span whose last object is missing or damaged. Normally the index of that object
+ * lists the members; this class finds them from the object names in the folder instead. Thus losing one object loses
+ * only the records in it. The methods do blocking I/O.
  */
-record LostGroup(ClusterFolder folder, LogFolder log, RemoteSpan group) {
+record MergedSpanRecovery(ClusterFolder folder, LogFolder log, RemoteSpan group) {
 
-    /** Returns empty if the folder lacks further objects of the group, or has orphans among them. */
+    /**
+     * Returns the spans that the merged span consists of. Returns empty if they cannot be determined, because more
+     * objects are missing or the folder has unregistered objects in the same offset range.
+     */
     Optional<List<RemoteSpan>> findMembers() throws IOException {
-        LongStream.Builder listed = LongStream.builder(); // a group can have a million objects, so no names are kept
+        // Keep only the end offsets, not the names, because a merged span can cover a million objects.
+        LongStream.Builder listed = LongStream.builder();
         forEachLeaf(leaf -> listed.add(leaf.endOffset()));
         long[] ends = listed.build().sorted().toArray();
         if (ends.length != group.objectCount() - 1) {
@@ -51,7 +56,7 @@ record LostGroup(ClusterFolder folder, LogFolder log, RemoteSpan group) {
         return members.size() == RemoteSpan.FAN_OUT ? Optional.of(members) : Optional.empty();
     }
 
-    /** Visits the finished objects of the group, apart from its last one. */
+    /** Visits each completely uploaded object in the merged span's offset range, except the last object. */
     private void forEachLeaf(Consumer<LogFolder.Leaf> visitor) throws IOException {
         folder.list(log.name(), name -> LogFolder.Leaf.parse(name)
                 .filter(leaf -> leaf.endOffset() > group.startOffset() && leaf.endOffset() < group.endOffset())

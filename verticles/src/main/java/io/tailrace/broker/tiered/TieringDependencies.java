@@ -17,12 +17,12 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The parts of the node that tiered storage uses.
+ * The components of the node that tiered storage depends on.
  *
- * @param layers the node's settings in an image
- * @param stores opens a connection to the store
+ * @param layers returns the node's effective settings for a metadata image
+ * @param stores opens a connection to the remote store
  */
-public record TieringPorts(
+public record TieringDependencies(
         int nodeId,
         Bus bus,
         MetadataView metadata,
@@ -33,7 +33,10 @@ public record TieringPorts(
         TieringStatus status) {
     private static final long CONTROLLER_TIMEOUT_MS = 10_000;
 
-    /** Succeeds when this node has applied the change. After a failure the change may still happen. */
+    /**
+     * Sends a metadata change to the controller, and succeeds once this node has applied it. A failure leaves the
+     * outcome unknown: the change may still be committed.
+     */
     Future<Void> submit(ControllerRequest request) {
         return controller.submit(request, CONTROLLER_TIMEOUT_MS).compose(reply -> {
             Outcome outcome = reply instanceof ControllerReply.Refused refused

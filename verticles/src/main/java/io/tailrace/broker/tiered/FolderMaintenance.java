@@ -12,30 +12,34 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The work on the cluster's folder as a whole. Every node checks that it can reach it. The controller's node creates it,
- * and deletes the logs that have ended.
+ * Maintains the cluster's folder in the remote store. Every node periodically checks that it can reach the folder. The
+ * active controller's node also creates it, and deletes the objects of topics that were deleted or are no longer
+ * tiered.
  */
-final class FolderCare {
+final class FolderMaintenance {
     private static final long CHECK_INTERVAL_MS = 60_000;
     private static final long RETRY_MS = 5_000;
 
-    private final TieringRules rules;
-    private final TieringPorts ports;
+    private final TieringSettings settings;
+    private final TieringDependencies dependencies;
     private final StoreThreads threads;
 
-    /** The folder that this node has created and read back, until the controller has decided. */
+    /**
+     * The id of the folder that this node has created and proposed to the controller as the cluster's folder. It is
+     * kept so that a retry does not create another folder.
+     */
     private @Nullable Uuid proposedId;
 
-    /** The logs at the last tick, or null if this node was not the controller. */
-    private @Nullable RemoteImage seen;
+    /** The remote logs in the metadata at the previous tick, or null if this node was not the controller then. */
+    private @Nullable RemoteImage previousLogs;
 
     private long nextCheckMs = Long.MIN_VALUE;
     private long nextSweepMs;
     private boolean isBusy;
 
-    FolderCare(TieringRules rules, TieringPorts ports, StoreThreads threads) {
-        this.rules = rules;
-        this.ports = ports;
+    FolderMaintenance(TieringSettings settings, TieringDependencies dependencies, StoreThreads threads) {
+        this.settings = settings;
+        this.dependencies = dependencies;
         this.threads = threads;
     }
 
@@ -44,11 +48,11 @@ final class FolderCare {
             return;
         }
         long nowMs = SteadyClock.nowMs();
-        boolean isController = image.controllerId() == ports.nodeId();
-        if (seen == null || hasEndedLogs(seen, image.remote())) {
+        boolean isController = image.controllerId() == dependencies.nodeId();
+        if (previousLogs == null || hasEndedLogs(previousLogs, image.remote())) {
             nextSweepMs = nowMs;
         }
-        seen = isController ? image.remote() : null;
+        previousLogs = isController ? image.remote() : null;
         Uuid storeId = image.remote().storeId().orElse(null);
         if (storeId == null) {
             if (isController && hasTieredTopics) {
@@ -61,7 +65,7 @@ final class FolderCare {
                     inStore(storeId, ClusterFolder::check)
                             .onFailure(cause -> nextCheckMs = SteadyClock.nowMs() + RETRY_MS));
         } else if (isController && nowMs >= nextSweepMs) {
-            nextSweepMs = nowMs + rules.sweepIntervalMs();
+            nextSweepMs = nowMs + settings.sweepIntervalMs();
             run(TieringStatus.Operation.DELETE, sweep(storeId, image));
         }
     }
@@ -70,15 +74,20 @@ final class FolderCare {
         return !now.logs().keySet().containsAll(before.logs().keySet());
     }
 
-    /** The folder exists before the metadata names it, so a node that does not find it has another store. */
+    /**
+     * Creates a folder in the store, and then asks the controller to record it as the cluster's folder. Because of this
+     * order, a node that cannot find the recorded folder knows that it is configured with the wrong store. If the
+     * controller has chosen another node's folder, this one is removed again.
+     */
     private Future<?> claim() {
         Uuid id = proposedId == null ? Uuid.randomUuid() : proposedId;
         Future<Void> created = proposedId == null ? inStore(id, ClusterFolder::create) : Future.succeededFuture();
         return created.onSuccess(verified -> proposedId = id)
-                .compose(verified -> ports.submit(new ControllerRequest.ClaimRemoteStore(id)))
-                .compose(decided -> ports.metadata().image().remote().storeId().equals(Optional.of(id))
-                        ? Future.succeededFuture()
-                        : inStore(id, ClusterFolder::remove));
+                .compose(verified -> dependencies.submit(new ControllerRequest.ClaimRemoteStore(id)))
+                .compose(decided ->
+                        dependencies.metadata().image().remote().storeId().equals(Optional.of(id))
+                                ? Future.succeededFuture()
+                                : inStore(id, ClusterFolder::remove));
     }
 
     private Future<?> sweep(Uuid storeId, ClusterImage image) {
@@ -87,9 +96,12 @@ final class FolderCare {
                     return new Sweep(folder, image).endedLogs();
                 })
                 .onComplete(found -> {
-                    if (found.failed() || found.result() > 0) { // an upload may have been in flight
-                        long delayMs =
-                                found.failed() ? RETRY_MS : Math.min(rules.retentionCheckMs(), rules.sweepIntervalMs());
+                    // Sweep again soon: the sweep has failed, or an upload in flight may have added an object to a
+                    // folder that it deleted.
+                    if (found.failed() || found.result() > 0) {
+                        long delayMs = found.failed()
+                                ? RETRY_MS
+                                : Math.min(settings.retentionCheckMs(), settings.sweepIntervalMs());
                         nextSweepMs = SteadyClock.nowMs() + delayMs;
                     }
                 });
@@ -109,8 +121,8 @@ final class FolderCare {
 
     private void run(TieringStatus.Operation operation, Future<?> work) {
         isBusy = true;
-        work.onSuccess(done -> ports.status().succeeded(operation, rules.address()))
-                .onFailure(cause -> ports.status().failed(operation, rules.address(), cause))
+        work.onSuccess(done -> dependencies.status().succeeded(operation, settings.address()))
+                .onFailure(cause -> dependencies.status().failed(operation, settings.address(), cause))
                 .onComplete(done -> isBusy = false);
     }
 }
