@@ -12,9 +12,9 @@ import io.tailrace.cluster.metadata.ControllerRequest.AlterConfigs;
 import io.tailrace.cluster.metadata.ControllerRequest.ConfigAlteration;
 import io.tailrace.cluster.metadata.ControllerRequest.ConfigChange;
 import io.tailrace.cluster.metadata.ControllerRequest.ConfigOperation;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.ListValue;
 import io.tailrace.cluster.metadata.MetadataRecord.ConfigChanged;
-import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.metadata.Outcome;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -110,7 +110,7 @@ final class ConfigAlterations {
 
     private Outcome alter(ConfigAlteration alteration, boolean replace, Draft draft) {
         ConfigTarget target = alteration.target();
-        Map<String, String> before = MirrorState.ofUsers(draft.image().configs(target));
+        Map<String, String> before = ImportState.ofUsers(draft.image().configs(target));
         Map<String, String> after = new TreeMap<>(replace ? WantedReplicas.ofController(before) : before);
         for (ConfigChange change : alteration.changes()) {
             String value = change.value().orElse("");

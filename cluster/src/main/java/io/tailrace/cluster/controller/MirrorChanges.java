@@ -4,9 +4,9 @@ package io.tailrace.cluster.controller;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MetadataRecord;
 import io.tailrace.cluster.metadata.MirrorChange;
-import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -27,26 +27,26 @@ final class MirrorChanges {
                     case MirrorChange.Define it -> define(it.settings(), draft);
                     case MirrorChange.Create it -> create(it, creation, ids, draft);
                     case MirrorChange.Mark it ->
-                        draft.emit(new MetadataRecord.ConfigChanged(MirrorState.MARKS, it.set(), it.removed()));
+                        draft.emit(new MetadataRecord.ConfigChanged(ImportState.MARKS, it.set(), it.removed()));
                     case MirrorChange.Switch it -> end(it.topics(), draft);
                 });
     }
 
     private static Outcome define(Map<String, String> settings, Draft draft) {
-        Map<String, String> before = draft.image().configs(MirrorState.SETTINGS);
+        Map<String, String> before = draft.image().configs(ImportState.SETTINGS);
         List<String> removed = before.keySet().stream()
                 .filter(key -> !settings.containsKey(key))
                 .sorted()
                 .toList();
         return before.equals(settings)
                 ? Outcome.ok()
-                : draft.emit(new MetadataRecord.ConfigChanged(MirrorState.SETTINGS, settings, removed));
+                : draft.emit(new MetadataRecord.ConfigChanged(ImportState.SETTINGS, settings, removed));
     }
 
     /** Creates the topic and its mirror state in one record, so that no image shows the topic as writable. */
     private static Outcome create(MirrorChange.Create change, TopicCreation creation, TopicIds ids, Draft draft) {
-        if (draft.image().configs(MirrorState.SETTINGS).isEmpty()
-                && !change.source().startsWith(MirrorState.BACKUP)) {
+        if (draft.image().configs(ImportState.SETTINGS).isEmpty()
+                && !change.source().startsWith(ImportState.BACKUP)) {
             return Outcome.refused(Errors.INVALID_REQUEST, "The mirror has been stopped.");
         }
         Draft trial = new Draft(draft.image());
@@ -59,7 +59,7 @@ final class MirrorChanges {
         }
         TopicImage topic = trial.image().topic(change.topic().name()).orElseThrow();
         Map<String, String> configs = new TreeMap<>(topic.configs());
-        configs.put(MirrorState.KEY, new MirrorState(change.source(), MirrorState.FOLLOWING).text());
+        configs.put(ImportState.KEY, new ImportState(change.source(), ImportState.FOLLOWING).text());
         return draft.emit(new MetadataRecord.TopicCreated(topic.name(), topic.id(), topic.partitions(), configs));
     }
 
@@ -69,7 +69,7 @@ final class MirrorChanges {
         }
         for (MirrorChange.SwitchedTopic switched : topics) {
             TopicImage topic = draft.image().topic(switched.topicId()).orElseThrow();
-            Outcome outcome = MirrorState.follows(topic) ? draft.emit(end(topic, switched)) : Outcome.ok();
+            Outcome outcome = ImportState.follows(topic) ? draft.emit(end(topic, switched)) : Outcome.ok();
             if (!outcome.isOk()) {
                 return outcome;
             }
@@ -82,13 +82,13 @@ final class MirrorChanges {
      * accept writes.
      */
     private static List<MetadataRecord> end(TopicImage topic, MirrorChange.SwitchedTopic switched) {
-        MirrorState state = new MirrorState(MirrorState.of(topic).orElseThrow().source(), switched.switchedAt());
+        ImportState state = new ImportState(ImportState.of(topic).orElseThrow().source(), switched.switchedAt());
         List<MetadataRecord> records = new ArrayList<>();
         ConfigTarget target = ConfigTarget.topic(topic.name());
         records.add(
                 state.isRestore()
-                        ? new MetadataRecord.ConfigChanged(target, Map.of(), List.of(MirrorState.KEY))
-                        : new MetadataRecord.ConfigChanged(target, Map.of(MirrorState.KEY, state.text()), List.of()));
+                        ? new MetadataRecord.ConfigChanged(target, Map.of(), List.of(ImportState.KEY))
+                        : new MetadataRecord.ConfigChanged(target, Map.of(ImportState.KEY, state.text()), List.of()));
         for (PartitionImage partition : topic.partitions()) {
             int epoch = Math.max(partition.leaderEpoch(), switched.sourceEpoch()) + MirrorProtocol.EPOCHS_TO_SPARE;
             records.add(new MetadataRecord.PartitionChanged(topic.id(), EpochJumps.above(partition, epoch)));

@@ -19,11 +19,11 @@ public sealed interface MirrorChange {
     /**
      * Creates a topic that rejects producers from its first moment. Answered by {@link ControllerReply.Done}.
      *
-     * @param source as in {@link MirrorState}
+     * @param source as in {@link ImportState}
      */
     record Create(ControllerRequest.NewTopic topic, String source) implements MirrorChange {}
 
-    /** Changes entries of {@link MirrorState#MARKS}. Answered by {@link ControllerReply.Done}. */
+    /** Changes entries of {@link ImportState#MARKS}. Answered by {@link ControllerReply.Done}. */
     record Mark(Map<String, String> set, List<String> removed) implements MirrorChange {}
 
     /** Ends following: each topic begins leader epochs of its own and accepts writes. Answered by {@link ControllerReply.Done}. */
@@ -32,7 +32,7 @@ public sealed interface MirrorChange {
     /**
      * One topic of a switch.
      *
-     * @param switchedAt as in {@link MirrorState}
+     * @param switchedAt as in {@link ImportState}
      * @param sourceEpoch the highest leader epoch that the source is known to have
      */
     record SwitchedTopic(Uuid topicId, long switchedAt, int sourceEpoch) {}

@@ -32,7 +32,7 @@ public record RemoteImage(Optional<Uuid> storeId, Map<Uuid, Map<Integer, RemoteL
     /** A topic that a mirror still fills is not tiered yet, because its log may be truncated. A restore only appends. */
     public static boolean isTiered(TopicImage topic) {
         return isEnabled(topic.configs())
-                && (!MirrorState.follows(topic)
-                        || MirrorState.of(topic).filter(MirrorState::isRestore).isPresent());
+                && (!ImportState.follows(topic)
+                        || ImportState.of(topic).filter(ImportState::isRestore).isPresent());
     }
 }

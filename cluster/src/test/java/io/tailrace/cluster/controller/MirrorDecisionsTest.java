@@ -12,8 +12,8 @@ import io.tailrace.cluster.metadata.ControllerRequest.ChangeMirror;
 import io.tailrace.cluster.metadata.ControllerRequest.ConfigAlteration;
 import io.tailrace.cluster.metadata.ControllerRequest.EpochFloor;
 import io.tailrace.cluster.metadata.ControllerRequest.RaiseEpochs;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MirrorChange;
-import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.metadata.ProducerIdRanges;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.util.List;
@@ -80,11 +80,11 @@ class MirrorDecisionsTest {
         harness.ask(new AlterConfigs(
                 List.of(
                         new ConfigAlteration(ConfigTarget.topic("t"), List.of()),
-                        new ConfigAlteration(MirrorState.SETTINGS, List.of())),
+                        new ConfigAlteration(ImportState.SETTINGS, List.of())),
                 true,
                 false));
-        assertThat(MirrorState.follows(topic())).isTrue();
-        assertThat(harness.published().configs(MirrorState.SETTINGS)).isNotEmpty();
+        assertThat(ImportState.follows(topic())).isTrue();
+        assertThat(harness.published().configs(ImportState.SETTINGS)).isNotEmpty();
     }
 
     @Test
@@ -94,8 +94,8 @@ class MirrorDecisionsTest {
                 new MirrorChange.Switch(List.of(new MirrorChange.SwitchedTopic(harness.id(), 17, 5_000))));
         assertThat(ask(change)).isEqualTo(Errors.NONE);
         TopicImage switched = topic();
-        assertThat(MirrorState.follows(switched)).isFalse();
-        assertThat(MirrorState.of(switched)).contains(new MirrorState("old/id", 17));
+        assertThat(ImportState.follows(switched)).isFalse();
+        assertThat(ImportState.of(switched)).contains(new ImportState("old/id", 17));
         assertThat(harness.partition().leaderEpoch()).isGreaterThan(5_000);
         ask(change);
         assertThat(topic()).isEqualTo(switched);
@@ -107,8 +107,8 @@ class MirrorDecisionsTest {
         ask(new ChangeMirror(new MirrorChange.Mark(Map.of("a", "1", "b", "2"), List.of())));
         ask(new ChangeMirror(new MirrorChange.Mark(Map.of("c", "3"), List.of("a"))));
         ask(new ChangeMirror(new MirrorChange.Define(Map.of())));
-        harness.ask(new AlterConfigs(List.of(new ConfigAlteration(MirrorState.MARKS, List.of())), true, false));
-        assertThat(harness.published().configs(MirrorState.MARKS)).isEqualTo(Map.of("b", "2", "c", "3"));
+        harness.ask(new AlterConfigs(List.of(new ConfigAlteration(ImportState.MARKS, List.of())), true, false));
+        assertThat(harness.published().configs(ImportState.MARKS)).isEqualTo(Map.of("b", "2", "c", "3"));
     }
 
     @Test

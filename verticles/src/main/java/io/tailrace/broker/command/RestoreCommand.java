@@ -23,7 +23,7 @@ import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.config.ConfigSchema;
 import io.tailrace.cluster.config.TopicConfigs;
 import io.tailrace.cluster.metadata.ClusterImage;
-import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.log.disk.StorageException;
 import io.vertx.core.Vertx;
@@ -252,7 +252,7 @@ final class RestoreCommand {
                     .ifPresent(exceeded -> expiring.add(old.name()));
         }
         List<String> copies = point.catalog().image().topics().values().stream()
-                .filter(it -> MirrorState.follows(it) && cluster.topic(it.id()).isPresent())
+                .filter(it -> ImportState.follows(it) && cluster.topic(it.id()).isPresent())
                 .map(TopicImage::name)
                 .sorted()
                 .toList();

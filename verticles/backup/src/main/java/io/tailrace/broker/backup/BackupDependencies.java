@@ -12,8 +12,8 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MetadataView;
-import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.log.LogConfig;
 import java.io.IOException;
@@ -48,7 +48,7 @@ public record BackupDependencies(
 
     /** Returns the effective configuration of a topic with these overrides. */
     LogConfig logConfig(Map<String, String> own) {
-        return TopicConfigs.logConfig(layers.apply(metadata.image()), MirrorState.ofUsers(own));
+        return TopicConfigs.logConfig(layers.apply(metadata.image()), ImportState.ofUsers(own));
     }
 
     /** Changes {@link BackupSettings}, and waits until this node's metadata shows the change. */

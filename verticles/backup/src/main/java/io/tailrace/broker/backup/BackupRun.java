@@ -15,7 +15,7 @@ import io.tailrace.broker.backup.format.PointName;
 import io.tailrace.broker.backup.format.RestorePoint;
 import io.tailrace.broker.backup.format.Verification;
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.log.LogConfig;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -319,7 +319,7 @@ final class BackupRun {
             return;
         }
         boolean beginsAtSourceOffset = copy == null
-                && cut.image().topic(key.topicId()).flatMap(MirrorState::of).isPresent();
+                && cut.image().topic(key.topicId()).flatMap(ImportState::of).isPresent();
         if (!beginsAtSourceOffset) {
             String partition = key.topicPartition().toString();
             incidents.add(new Incident(Incident.Kind.RECORDS_MISSED, partition, saved, logStart - 1, timeMs));

@@ -12,8 +12,8 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MirrorChange;
-import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.protocol.BackupProtocol;
@@ -186,7 +186,7 @@ record TopicRestore(
     }
 
     private static Map<String, String> settings(TopicImage old, Map<String, String> arguments) {
-        Map<String, String> settings = new TreeMap<>(MirrorState.ofUsers(old.configs()));
+        Map<String, String> settings = new TreeMap<>(ImportState.ofUsers(old.configs()));
         arguments.forEach((key, value) -> {
             if (key.startsWith(BackupProtocol.CONFIG)) {
                 settings.put(key.substring(BackupProtocol.CONFIG.length()), value);
@@ -209,7 +209,7 @@ record TopicRestore(
             nodes.askOrThrow(running, TIMEOUT_MS);
         } else {
             var knownToAll = new ControllerRequest.FeatureUpdate(
-                    MirrorState.FEATURE, (short) 1, ControllerRequest.Downgrade.NOT_ALLOWED);
+                    ImportState.FEATURE, (short) 1, ControllerRequest.Downgrade.NOT_ALLOWED);
             submit(new ControllerRequest.UpdateFeatures(List.of(knownToAll), true));
         }
     }

@@ -6,8 +6,8 @@ import io.tailrace.broker.request.BrokerFeatures.Range;
 import io.tailrace.cluster.controller.ControllerConfig.FeatureLevels;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.LateSyncs;
-import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.metadata.RemoteImage;
 import java.util.HashMap;
 import java.util.Map;
@@ -54,8 +54,8 @@ public final class NodeFeatures {
         if (hasRemoteStore) {
             all.put(RemoteImage.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         }
-        all.put(MirrorState.FEATURE, new FeatureLevels((short) 0, MirrorState.SEALED_LOGINS, (short) 0));
-        all.put(MirrorState.MARKS_FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
+        all.put(ImportState.FEATURE, new FeatureLevels((short) 0, ImportState.SEALED_LOGINS, (short) 0));
+        all.put(ImportState.MARKS_FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         all.put(LateSyncs.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         if (!stores) {
             all.put(ScalingNodes.STORAGE, new FeatureLevels((short) 0, (short) 0, (short) 0));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
-import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Future;
 import java.util.HashMap;
@@ -163,7 +163,7 @@ final class GroupCopy {
      * forced switch can end the mirroring at any time.
      */
     private boolean isFollowing(Uuid topicId) {
-        return own.image().topic(topicId).filter(MirrorState::follows).isPresent();
+        return own.image().topic(topicId).filter(ImportState::follows).isPresent();
     }
 
     private static Map<String, Map<Integer, GroupPlan.Position>> byTopic(
@@ -192,7 +192,7 @@ final class GroupCopy {
         List<TopicPlan> plans = work.plans().stream()
                 .filter(it -> own.image()
                         .topic(it.topic())
-                        .filter(MirrorState::follows)
+                        .filter(ImportState::follows)
                         .isPresent())
                 .toList();
         return commit(group, plans)

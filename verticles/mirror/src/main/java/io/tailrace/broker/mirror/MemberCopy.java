@@ -2,7 +2,7 @@
 package io.tailrace.broker.mirror;
 
 import io.tailrace.broker.api.group.SyncGroupApi;
-import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.ImportState;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.util.Collections;
@@ -46,7 +46,7 @@ record MemberCopy(SourceCluster source, OwnCluster own, Set<String> switched, Mi
         // reject the offsets that the mirror copies for those topics.
         boolean readsCopies = topics.stream()
                 .anyMatch(name ->
-                        own.image().topic(name).filter(MirrorState::follows).isPresent());
+                        own.image().topic(name).filter(ImportState::follows).isPresent());
         Future<Boolean> continues = readsCopies || !original.groupState().equals("Stable")
                 ? Future.succeededFuture(false)
                 : own.<SyncGroupResponseData>askCoordinator(

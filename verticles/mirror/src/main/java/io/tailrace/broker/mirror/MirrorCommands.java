@@ -2,8 +2,8 @@
 package io.tailrace.broker.mirror;
 
 import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MirrorChange;
-import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -129,7 +129,7 @@ final class MirrorCommands {
         for (TopicImage topic : requireCopies(names)) {
             Map<Integer, Halt> halts = own.marks().halts(topic);
             halts.values().removeIf(it -> it == Halt.MISSED_TOMBSTONES);
-            if (halts.isEmpty() || !MirrorState.follows(topic)) {
+            if (halts.isEmpty() || !ImportState.follows(topic)) {
                 throw new MirrorException("No partition of " + topic.name()
                         + " waits for truncation. tailrace mirror status lists the topics that do.");
             }
@@ -151,7 +151,7 @@ final class MirrorCommands {
     private Future<List<String>> back(Map<String, Long> sourceEnds) {
         Map<String, String> marks = new HashMap<>();
         own.copies().stream()
-                .filter(it -> !MirrorState.follows(it) && sourceEnds.containsKey(it.name()))
+                .filter(it -> !ImportState.follows(it) && sourceEnds.containsKey(it.name()))
                 .forEach(it -> marks.put(MirrorMarks.backKey(it.id()), String.valueOf(sourceEnds.get(it.name()))));
         return own.mark(marks)
                 .compose(stored -> queueRound()

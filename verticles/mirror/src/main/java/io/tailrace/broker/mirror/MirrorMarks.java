@@ -2,7 +2,7 @@
 package io.tailrace.broker.mirror;
 
 import io.tailrace.cluster.metadata.ClusterImage;
-import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -116,7 +116,7 @@ record MirrorMarks(ClusterImage image) {
      */
     long knownSourceEnd(TopicImage topic) {
         String back = get(backKey(topic.id()));
-        return back.equals(NONE) ? MirrorState.of(topic).orElseThrow().switchedAt() : Long.parseLong(back);
+        return back.equals(NONE) ? ImportState.of(topic).orElseThrow().switchedAt() : Long.parseLong(back);
     }
 
     /** Returns the groups for which the mirror has committed offsets in these topics. */
@@ -142,7 +142,7 @@ record MirrorMarks(ClusterImage image) {
             String[] parts = key.split("/", 3);
             if (parts.length > 1
                     && image.topic(topicId(key))
-                            .filter(it -> MirrorState.follows(it) || parts[1].equals(BACK) || parts[1].equals(ABORT))
+                            .filter(it -> ImportState.follows(it) || parts[1].equals(BACK) || parts[1].equals(ABORT))
                             .isEmpty()) {
                 changes.put(key, NONE);
             }
@@ -151,6 +151,6 @@ record MirrorMarks(ClusterImage image) {
     }
 
     private Map<String, String> all() {
-        return image.configs(MirrorState.MARKS);
+        return image.configs(ImportState.MARKS);
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
-import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Future;
 import java.util.List;
@@ -141,7 +141,7 @@ final class MirrorRounds {
      */
     private Future<?> findLateWrites(SourceTopics topics, MirrorNotes found) {
         List<TopicImage> switched = own.copies().stream()
-                .filter(it -> !MirrorState.follows(it) && topics.hasOriginal(it))
+                .filter(it -> !ImportState.follows(it) && topics.hasOriginal(it))
                 .toList();
         return source.offsets(topics.leaders(switched), MirrorSide.Bound.END).onSuccess(ends -> {
             Map<String, Long> sums = MirrorSide.byTopic(ends.known());

@@ -4,7 +4,7 @@ package io.tailrace.broker.mirror;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.ClientSecurity;
 import io.tailrace.cluster.metadata.ClusterImage;
-import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.protocol.mirror.MirrorProtocol;
 import io.vertx.core.net.SocketAddress;
 import java.time.Duration;
@@ -41,7 +41,7 @@ record MirrorSettings(Map<String, String> values) {
 
     /** Returns empty if the cluster has no mirror. */
     static Optional<MirrorSettings> of(ClusterImage image) {
-        return Optional.of(image.configs(MirrorState.SETTINGS))
+        return Optional.of(image.configs(ImportState.SETTINGS))
                 .filter(it -> !it.isEmpty())
                 .map(MirrorSettings::new);
     }

@@ -3,8 +3,8 @@ package io.tailrace.broker.mirror;
 
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MirrorChange;
-import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.metadata.ProducerIdRanges;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -101,7 +101,7 @@ record MirrorStart(Vertx vertx, OwnCluster own) {
                 .withEmptyAt(before.map(MirrorSettings::emptyAtMs)
                         .orElse(own.following().isEmpty() ? System.currentTimeMillis() : 0));
         return own.change(new ControllerRequest.RaiseEpochs(List.of(), probe.producerId()))
-                .compose(raised -> allNodesHave(MirrorState.SEALED_LOGINS)
+                .compose(raised -> allNodesHave(ImportState.SEALED_LOGINS)
                         .map(own.seal().canSeal())
                         .otherwise(false))
                 .compose(seals -> {
@@ -117,7 +117,7 @@ record MirrorStart(Vertx vertx, OwnCluster own) {
 
     private Future<Void> allNodesHave(short level) {
         var update = new ControllerRequest.FeatureUpdate(
-                MirrorState.FEATURE, level, ControllerRequest.Downgrade.NOT_ALLOWED);
+                ImportState.FEATURE, level, ControllerRequest.Downgrade.NOT_ALLOWED);
         return own.change(new ControllerRequest.UpdateFeatures(List.of(update), true));
     }
 }

@@ -2,7 +2,7 @@
 package io.tailrace.broker.mirror;
 
 import io.tailrace.cluster.metadata.BrokerImage;
-import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.protocol.mirror.MirrorProtocol;
 import io.vertx.core.Future;
@@ -41,7 +41,7 @@ record MirrorStatus(OwnCluster own) {
             List<Map.Entry<String, String>> rows = new ArrayList<>();
             mirror.ifPresent(it -> rows.addAll(noteRows(it, lags.cause())));
             for (TopicImage topic : own.copies()) {
-                String state = !MirrorState.follows(topic) ? "switched" : mirror.isPresent() ? "following" : "stopped";
+                String state = !ImportState.follows(topic) ? "switched" : mirror.isPresent() ? "following" : "stopped";
                 String row = String.join(
                         MirrorProtocol.SEPARATOR,
                         state,
@@ -79,7 +79,7 @@ record MirrorStatus(OwnCluster own) {
      */
     private Optional<String> storedProblem(TopicImage topic) {
         MirrorMarks marks = own.marks();
-        if (MirrorState.follows(topic)) {
+        if (ImportState.follows(topic)) {
             return marks.halts(topic).values().stream().sorted().findFirst().map(Halt::message);
         }
         return marks.awaitsAbort(topic) ? Optional.of(ABORT_PENDING) : Optional.empty();

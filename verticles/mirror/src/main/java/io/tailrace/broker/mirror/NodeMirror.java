@@ -6,7 +6,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.api.config.CommandConfigsApi;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.cluster.metadata.ClusterImage;
-import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.protocol.mirror.MirrorProtocol;
 import io.vertx.core.Future;
@@ -100,7 +100,7 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
 
     private void onImage(ClusterImage image) {
         boolean isRelevant =
-                running != null || !image.configs(MirrorState.SETTINGS).isEmpty();
+                running != null || !image.configs(ImportState.SETTINGS).isEmpty();
         if (isRelevant && !isClosed && isReconcileScheduled.compareAndSet(false, true)) {
             context.runOnContext(now -> {
                 isReconcileScheduled.set(false);

@@ -10,9 +10,9 @@ import io.tailrace.cluster.config.ConfigDescriptions;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.MirrorChange;
-import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -94,14 +94,14 @@ public final class OwnCluster implements MirrorSide {
     List<TopicImage> copies() {
         return image().topics().values().stream()
                 .filter(topic ->
-                        MirrorState.of(topic).filter(it -> !it.isRestore()).isPresent())
+                        ImportState.of(topic).filter(it -> !it.isRestore()).isPresent())
                 .sorted(Comparator.comparing(TopicImage::name))
                 .toList();
     }
 
     /** Returns the topics that still follow the source, which are the mirrored topics that are not switched yet. */
     List<TopicImage> following() {
-        return copies().stream().filter(MirrorState::follows).toList();
+        return copies().stream().filter(ImportState::follows).toList();
     }
 
     /** Returns the current leaders of these topics. */
@@ -185,7 +185,7 @@ public final class OwnCluster implements MirrorSide {
      */
     private Future<Void> checkControllerStoresMarks() {
         var update = new ControllerRequest.FeatureUpdate(
-                MirrorState.MARKS_FEATURE, (short) 0, ControllerRequest.Downgrade.NOT_ALLOWED);
+                ImportState.MARKS_FEATURE, (short) 0, ControllerRequest.Downgrade.NOT_ALLOWED);
         return controller
                 .submit(new ControllerRequest.UpdateFeatures(List.of(update), true), CONTROLLER_TIMEOUT_MS)
                 .compose(reply -> reply instanceof ControllerReply.FeaturesUpdated it

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
-import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.util.HashMap;
 import java.util.List;
@@ -13,9 +13,9 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** The source's metadata at one moment. */
 record SourceTopics(String clusterId, List<Integer> brokers, Map<String, MetadataResponseTopic> byName) {
-    /** Returns the topic's identity in the form of {@link MirrorState#source()}. */
+    /** Returns the topic's identity in the form of {@link ImportState#source()}. */
     String identity(MetadataResponseTopic topic) {
-        return MirrorState.source(clusterId, topic.topicId());
+        return ImportState.source(clusterId, topic.topicId());
     }
 
     /** Returns the topic that {@code copy} was made from; throws if the source does not have it. */
@@ -37,7 +37,7 @@ record SourceTopics(String clusterId, List<Integer> brokers, Map<String, Metadat
         MetadataResponseTopic topic = byName.get(copy.name());
         return topic != null
                 && topic.errorCode() == 0
-                && MirrorState.of(copy).orElseThrow().source().equals(identity(topic));
+                && ImportState.of(copy).orElseThrow().source().equals(identity(topic));
     }
 
     Map<TopicPartition, MirrorSide.Leader> leaders(List<TopicImage> copies) {

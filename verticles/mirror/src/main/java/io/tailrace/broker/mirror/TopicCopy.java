@@ -3,8 +3,8 @@ package io.tailrace.broker.mirror;
 
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MirrorChange;
-import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -35,7 +35,7 @@ record TopicCopy(SourceCluster source, OwnCluster own) {
                 .filter(it -> !isInternal(it) && isChosen.test(it.name()))
                 .filter(it -> own.image()
                         .topic(it.name())
-                        .flatMap(MirrorState::of)
+                        .flatMap(ImportState::of)
                         .filter(state -> state.source().equals(topics.identity(it)))
                         .isEmpty())
                 .map(MetadataResponseTopic::name)
@@ -58,10 +58,10 @@ record TopicCopy(SourceCluster source, OwnCluster own) {
                 continue;
             }
             TopicImage here = own.image().topics().get(topic.name());
-            MirrorState state = here == null
+            ImportState state = here == null
                     ? null
-                    : MirrorState.of(here).filter(it -> !it.isRestore()).orElse(null);
-            boolean isFollowing = state != null && state.switchedAt() == MirrorState.FOLLOWING;
+                    : ImportState.of(here).filter(it -> !it.isRestore()).orElse(null);
+            boolean isFollowing = state != null && state.switchedAt() == ImportState.FOLLOWING;
             boolean isCopy = state != null && state.source().equals(topics.identity(topic));
             if (!isFollowing && !isChosen.test(topic.name())) {
                 if (state == null && matches.test(topic.name())) {
@@ -122,7 +122,7 @@ record TopicCopy(SourceCluster source, OwnCluster own) {
                     new ControllerRequest.NewTopic(name, count, -1, new TreeMap<>(), settings.initial()),
                     topics.identity(original)));
         }
-        if (!MirrorState.follows(here)) {
+        if (!ImportState.follows(here)) {
             return Future.succeededFuture();
         }
         List<ControllerRequest.ConfigChange> changes = settings.changes(here.configs());

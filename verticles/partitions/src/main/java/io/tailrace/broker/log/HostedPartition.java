@@ -4,7 +4,7 @@ package io.tailrace.broker.log;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
-import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -95,7 +95,7 @@ final class HostedPartition {
         this.key = key;
         this.log = log;
         this.topic = topic;
-        this.mirrored = MirrorState.follows(topic);
+        this.mirrored = ImportState.follows(topic);
         this.nodeId = nodeId;
         this.mending = mending;
         this.highWatermark = new HighWatermark(log.logStartOffset());
@@ -170,7 +170,7 @@ final class HostedPartition {
 
     void topic(TopicImage image) {
         topic = image;
-        mirrored = MirrorState.follows(image);
+        mirrored = ImportState.follows(image);
     }
 
     /** Returns true if this replica has led, or has been in a leader's ISR, since it was opened. */

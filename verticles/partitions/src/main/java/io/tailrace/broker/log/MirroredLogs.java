@@ -4,7 +4,7 @@ package io.tailrace.broker.log;
 import io.tailrace.cluster.bus.AlignMirrored;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.Read;
-import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.replication.LeaderEvent;
 import io.tailrace.log.LogRead;
 import io.tailrace.log.PartitionLog;
@@ -65,7 +65,7 @@ final class MirroredLogs {
         if (isMarker) {
             return new Append.Result(Errors.NONE, -1, -1, -1, List.of(), null);
         }
-        return MirrorState.of(partition.topic()).filter(MirrorState::isRestore).isPresent() ? RESTORING : READ_ONLY;
+        return ImportState.of(partition.topic()).filter(ImportState::isRestore).isPresent() ? RESTORING : READ_ONLY;
     }
 
     /**

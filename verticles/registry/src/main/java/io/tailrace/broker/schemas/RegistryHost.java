@@ -2,7 +2,7 @@
 package io.tailrace.broker.schemas;
 
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.schemas.registry.RegistryError;
 import io.tailrace.schemas.registry.RegistryRecord;
@@ -85,7 +85,7 @@ final class RegistryHost {
             throw RegistryError.STORE_FAILED.because("The topic " + RegistryRecord.TOPIC
                     + " must have one partition and cleanup.policy=compact, or schemas get lost");
         }
-        if (MirrorState.follows(topic)) {
+        if (ImportState.follows(topic)) {
             throw RegistryError.NOT_PERMITTED.because("The topic " + RegistryRecord.TOPIC
                     + " is mirrored from another cluster; change schemas there until the switch");
         }

@@ -9,8 +9,8 @@ import io.tailrace.broker.transaction.TransactionCoordinators;
 import io.tailrace.cluster.group.OffsetRequest;
 import io.tailrace.cluster.group.OffsetRequest.Committed;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MetadataView;
-import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -139,7 +139,7 @@ public final class TxnOffsetCommitApi implements KafkaApi<TxnOffsetCommitRequest
                 .filter(topic -> image.topic(topic.topicId()).isEmpty())
                 .map(topic -> topic.topicId().toString())
                 .toList();
-        return !unknown.isEmpty() && unknown.stream().anyMatch(MirrorState.sourceTopicIds(image)::contains);
+        return !unknown.isEmpty() && unknown.stream().anyMatch(ImportState.sourceTopicIds(image)::contains);
     }
 
     private Future<List<Errors>> commit(

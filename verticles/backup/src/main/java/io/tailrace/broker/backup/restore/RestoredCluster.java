@@ -9,8 +9,8 @@ import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ImageBuilder;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MetadataRecord;
-import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.ProducerIdRanges;
 import io.tailrace.cluster.metadata.codec.ImageSnapshot;
@@ -125,8 +125,8 @@ public final class RestoredCluster {
     private boolean isLeftOut(String topic) {
         return topic.equals(Topic.TRANSACTION_STATE_TOPIC_NAME)
                 || old.topic(topic)
-                        .flatMap(MirrorState::of)
-                        .filter(MirrorState::isRestore)
+                        .flatMap(ImportState::of)
+                        .filter(ImportState::isRestore)
                         .isPresent();
     }
 
@@ -159,7 +159,7 @@ public final class RestoredCluster {
                     0));
         }
         return new MetadataRecord.TopicCreated(
-                topic.name(), topic.id(), partitions, MirrorState.ofUsers(topic.configs()));
+                topic.name(), topic.id(), partitions, ImportState.ofUsers(topic.configs()));
     }
 
     /** Returns the replicas without those that a running reassignment adds. */

@@ -9,14 +9,13 @@ import java.util.Set;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The source of a copied topic, and whether the topic still follows it. The controller keeps it among the topic's settings, where users
- * neither see nor
- * change it.
+ * The source of a topic that a mirror or a restore fills, and whether the topic still follows it. The controller keeps this state among the
+ * topic's settings, where users neither see nor change it.
  *
  * @param source the ids of the source's cluster and topic, as {@link #source(String, Uuid)} joins them
  * @param switchedAt the sum of the partitions' end offsets at the switch; {@link #FOLLOWING} before it
  */
-public record MirrorState(String source, long switchedAt) {
+public record ImportState(String source, long switchedAt) {
     /** The key of this state among the topic's settings. */
     public static final String KEY = "mirror.state";
 
@@ -53,11 +52,11 @@ public record MirrorState(String source, long switchedAt) {
         return clusterId + "/" + topicId;
     }
 
-    /** Returns empty for a topic that was not created by a mirror. */
-    public static Optional<MirrorState> of(TopicImage topic) {
+    /** Returns empty for a topic that was not created by a mirror or a restore. */
+    public static Optional<ImportState> of(TopicImage topic) {
         return Optional.ofNullable(topic.configs().get(KEY))
                 .map(text -> text.split(" ", 2))
-                .map(parts -> new MirrorState(parts[1], Long.parseLong(parts[0])));
+                .map(parts -> new ImportState(parts[1], Long.parseLong(parts[0])));
     }
 
     /** Returns the ids, as text, that the copied topics have at their source. Clients that came from there may still use them. */
@@ -69,12 +68,12 @@ public record MirrorState(String source, long switchedAt) {
         return ids;
     }
 
-    /** Returns true if only a mirror may write to the topic. */
+    /** Returns true if only a mirror or a restore may write to the topic. */
     public static boolean follows(TopicImage topic) {
         return topic.configs().getOrDefault(KEY, "").startsWith(FOLLOWS);
     }
 
-    /** Returns a topic's settings without the keys that hold the mirror's state. */
+    /** Returns a topic's settings without the key that holds this state. */
     public static Map<String, String> ofUsers(Map<String, String> configs) {
         if (!configs.containsKey(KEY)) {
             return configs;
