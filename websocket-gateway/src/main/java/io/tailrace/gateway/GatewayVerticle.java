@@ -2,13 +2,14 @@
 package io.tailrace.gateway;
 
 import io.tailrace.gateway.admin.AdminRoutes;
-import io.tailrace.gateway.http.Assets;
-import io.tailrace.gateway.http.Listener;
 import io.tailrace.gateway.log.Later;
 import io.tailrace.gateway.log.LogReads;
 import io.tailrace.gateway.log.LogSearch;
 import io.tailrace.gateway.log.Publisher;
 import io.tailrace.gateway.log.Tails;
+import io.tailrace.gateway.routes.Assets;
+import io.tailrace.gateway.routes.Served;
+import io.tailrace.gateway.server.Listener;
 import io.tailrace.gateway.session.Limits;
 import io.tailrace.gateway.session.PublishSessions;
 import io.tailrace.gateway.stream.EventLoopServices;
@@ -93,7 +94,7 @@ public final class GatewayVerticle extends VerticleBase {
                 config.developmentTopic(),
                 config.tls(),
                 ports.access());
-        Listener.Served served = new Listener.Served(
+        Served served = new Served(
                 loop,
                 new Assets(),
                 admin,

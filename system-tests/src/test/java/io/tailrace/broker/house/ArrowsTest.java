@@ -94,6 +94,10 @@ final class ArrowsTest {
             "",
             "command");
 
+    /** The packages that serve the gateway's port, lowest first. */
+    private static final List<String> GATEWAY =
+            List.of("http", "login", "frames", "loop", "websocket", "routes", "server");
+
     /** Decides and computes. */
     private static final DescribedPredicate<JavaClass> PURE = resideInAnyPackage(
                     "io.tailrace.protocol..", "io.tailrace.log..", "io.tailrace.cluster..")
@@ -300,6 +304,20 @@ final class ArrowsTest {
             }
         }
         assertThat(upward).isEmpty();
+    }
+
+    @Test
+    void packagesOfTheGatewayUseOnlyThoseBelowThem() {
+        List<String> packages =
+                GATEWAY.stream().map(name -> "io.tailrace.gateway." + name).toList();
+        for (int i = 1; i < packages.size(); i++) {
+            check(noClasses()
+                    .that()
+                    .resideInAnyPackage(packages.subList(0, i).toArray(String[]::new))
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAPackage(packages.get(i)));
+        }
     }
 
     private static boolean inBroker(JavaClass type) {

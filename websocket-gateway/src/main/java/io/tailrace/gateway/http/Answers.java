@@ -10,37 +10,37 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 
 /** Writes short HTTP responses. */
-final class Answers {
+public final class Answers {
 
     private Answers() {}
 
     /** A read-only route. It accepts GET, and HEAD, which gets a response without a body (RFC 9110, section 9.1). */
-    static Route get(Router router, String path) {
+    public static Route get(Router router, String path) {
         return router.route(path).method(HttpMethod.GET).method(HttpMethod.HEAD);
     }
 
-    static void json(HttpServerResponse response, int status, JsonObject body) {
+    public static void json(HttpServerResponse response, int status, JsonObject body) {
         send(response.setStatusCode(status).putHeader("content-type", "application/json"), body.encode());
     }
 
-    static void error(HttpServerResponse response, ErrorCode code, String text) {
+    public static void error(HttpServerResponse response, ErrorCode code, String text) {
         json(response, code.httpStatus(), error(code, text));
     }
 
-    static JsonObject error(ErrorCode code, String text) {
+    public static JsonObject error(ErrorCode code, String text) {
         return error(code.text(), code.retriable(), text);
     }
 
-    static JsonObject error(String code, boolean retriable, String text) {
+    public static JsonObject error(String code, boolean retriable, String text) {
         return new JsonObject().put("code", code).put("retriable", retriable).put("text", text);
     }
 
     /** Responds with NOT_AUTHORIZED. */
-    static void refuse(RoutingContext ctx, String text) {
+    public static void refuse(RoutingContext ctx, String text) {
         error(ctx.response(), ErrorCode.NOT_AUTHORIZED, text);
     }
 
-    static void text(HttpServerResponse response, int status, String body) {
+    public static void text(HttpServerResponse response, int status, String body) {
         send(response.setStatusCode(status).putHeader("content-type", "text/plain; charset=utf-8"), body + "\n");
     }
 

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Reads JSON from a request body. */
-final class Body {
+public final class Body {
 
     private static final String JSON = "application/json";
     private static final Pattern CHARSET = Pattern.compile("charset=\"?([^\";\\s]+)");
@@ -27,7 +27,7 @@ final class Body {
     private Body() {}
 
     /** Reads the bodies of a route, and requires JSON: pages of other origins can send other types without a preflight request. */
-    static void mount(Router router, HttpMethod method, String path, int mostBytes) {
+    public static void mount(Router router, HttpMethod method, String path, int mostBytes) {
         router.route(method, path).handler(ctx -> {
             String type = ctx.request().getHeader("content-type");
             boolean empty = type == null && "0".equals(ctx.request().headers().get("content-length"))
@@ -45,7 +45,7 @@ final class Body {
     }
 
     /** The text of the body, in the character set that the request names, or else UTF-8; empty if there is none. */
-    static String text(RoutingContext ctx) {
+    public static String text(RoutingContext ctx) {
         Buffer bytes = ctx.body().buffer();
         if (bytes == null || bytes.length() == 0) {
             return "";

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * its work begins, and releases it when the client has the response. If no memory is free, it waits for some seconds and then gets a retriable
  * error. A request larger than the whole budget waits until it is the only one. Thread-safe.
  */
-final class HttpMemory {
+public final class HttpMemory {
 
     /** One budget for the whole process. An eighth of the heap leaves room for logs and Kafka requests. */
     private static final HttpMemory OF_THIS_PROCESS =
@@ -54,12 +54,12 @@ final class HttpMemory {
         this.patienceMs = patienceMs;
     }
 
-    static HttpMemory ofThisProcess() {
+    public static HttpMemory ofThisProcess() {
         return OF_THIS_PROCESS;
     }
 
     /** The reservation of one request. */
-    final class Share {
+    public final class Share {
         private final Promise<Share> granted;
         private long bytes;
 
@@ -69,18 +69,18 @@ final class HttpMemory {
         }
 
         /** Releases the part that is no longer needed. */
-        void shrink(long neededBytes) {
+        public void shrink(long neededBytes) {
             reduce(this, neededBytes);
             grant();
         }
 
-        void close() {
+        public void close() {
             shrink(0);
         }
     }
 
     /** Reserves memory for a request's body before it is read. */
-    static void takeForBody(RoutingContext ctx) {
+    public static void takeForBody(RoutingContext ctx) {
         String length = ctx.request().getHeader("content-length");
         if (length != null && length.length() < FEW_DIGITS) {
             ctx.next();
@@ -109,7 +109,7 @@ final class HttpMemory {
     }
 
     /** Reserves memory. Completes on the context when it is available, or fails with {@link NoRoomException} after a timeout. */
-    Future<Share> take(ContextInternal context, long bytes) {
+    public Future<Share> take(ContextInternal context, long bytes) {
         Promise<Share> granted = context.promise();
         synchronized (this) {
             waiting.add(new Share(granted, bytes));

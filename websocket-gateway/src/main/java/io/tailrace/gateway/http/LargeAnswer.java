@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** Sends responses with a size that depends on stored data. Each is built when memory is available, and releases it once the client has it. */
-final class LargeAnswer {
+public final class LargeAnswer {
 
-    static final String JSON = "application/json";
+    public static final String JSON = "application/json";
 
     /** The bytes that are copied out of the heap at a time. */
     private static final int PIECE_BYTES = 256 * 1024;
@@ -25,7 +25,7 @@ final class LargeAnswer {
     private LargeAnswer() {}
 
     /** Estimates the heap for listing or scanning all topics and partitions. */
-    static long heapBytes(ClusterImage image) {
+    public static long heapBytes(ClusterImage image) {
         long partitions = image.topics().values().stream()
                 .mapToLong(topic -> topic.partitions().size())
                 .sum();
@@ -33,7 +33,7 @@ final class LargeAnswer {
     }
 
     /** @param heapBytes the estimated heap for building the response */
-    static void send(RoutingContext ctx, long heapBytes, String contentType, Supplier<Future<Buffer>> answer) {
+    public static void send(RoutingContext ctx, long heapBytes, String contentType, Supplier<Future<Buffer>> answer) {
         HttpMemory.ofThisProcess()
                 .take((ContextInternal) ctx.vertx().getOrCreateContext(), heapBytes)
                 .compose(share -> make(answer)
@@ -43,7 +43,7 @@ final class LargeAnswer {
                 .onFailure(failure -> fail(ctx, failure));
     }
 
-    static void fail(RoutingContext ctx, Throwable failure) {
+    public static void fail(RoutingContext ctx, Throwable failure) {
         if (ctx.response().headWritten()) {
             ctx.response().reset().onFailure(gone -> {});
         } else {
@@ -57,7 +57,7 @@ final class LargeAnswer {
     }
 
     /** Sends a body for which the caller has reserved memory. */
-    static Future<Void> write(RoutingContext ctx, String contentType, Buffer body) {
+    public static Future<Void> write(RoutingContext ctx, String contentType, Buffer body) {
         HttpServerResponse response = ctx.response();
         if (response.ended() || response.closed()) {
             return Future.succeededFuture();

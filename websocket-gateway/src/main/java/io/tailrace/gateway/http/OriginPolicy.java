@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Pages of other local servers may only use records, as every notebook, preview and demo is such a page. To administer the cluster, a page
  * needs the server's own origin or a configured one.
  */
-final class OriginPolicy {
+public final class OriginPolicy {
 
     static final String SETTING = "http.allowed.origins";
 
@@ -49,7 +49,7 @@ final class OriginPolicy {
     private final Set<String> hosts;
     private final boolean loopbackOnly;
 
-    OriginPolicy(String boundHost, List<String> allowed) {
+    public OriginPolicy(String boundHost, List<String> allowed) {
         this.loopbackOnly = isLoopback(boundHost);
         this.named = allowed.stream()
                 .map(origin -> Pattern.compile(origin.equals("*") ? EVERY_ORIGIN : "(?i)" + Pattern.quote(origin)))
@@ -58,7 +58,7 @@ final class OriginPolicy {
     }
 
     /** Returns regular expressions for the other allowed origins. */
-    List<String> patterns() {
+    public List<String> patterns() {
         return Stream.concat(
                         named.stream().map(Pattern::pattern),
                         loopbackOnly ? Stream.of(LOOPBACK_ORIGIN) : Stream.empty())
@@ -66,7 +66,7 @@ final class OriginPolicy {
     }
 
     /** Why the request is refused, and which setting would admit it; empty if it is admitted. */
-    Optional<String> refusal(HttpServerRequest request) {
+    public Optional<String> refusal(HttpServerRequest request) {
         String host = called(request);
         if (loopbackOnly && !(host != null && (isLoopback(name(host)) || hosts.contains(lower(name(host)))))) {
             return Optional.of("this server is bound to loopback and is not called " + (host == null ? "so" : host)
@@ -82,7 +82,7 @@ final class OriginPolicy {
     }
 
     /** Why a request that was admitted may not administer the cluster; empty if it may. */
-    Optional<String> refusalToAdminister(HttpServerRequest request) {
+    public Optional<String> refusalToAdminister(HttpServerRequest request) {
         String origin = request.headers().get(HttpHeaders.ORIGIN);
         return origin == null || isSame(origin, called(request)) || isNamed(origin)
                 ? Optional.empty()
@@ -91,7 +91,7 @@ final class OriginPolicy {
     }
 
     /** Whether the request comes from a page of another origin, so that the browser needs CORS headers. */
-    static boolean isForeign(HttpServerRequest request) {
+    public static boolean isForeign(HttpServerRequest request) {
         String origin = request.headers().get(HttpHeaders.ORIGIN);
         return origin != null && !isSame(origin, called(request));
     }
@@ -112,7 +112,7 @@ final class OriginPolicy {
         return host != null && scheme > 0 && lower(origin.substring(scheme + 3)).equals(lower(host));
     }
 
-    static boolean isLoopback(String name) {
+    public static boolean isLoopback(String name) {
         return LOOPBACK.matcher(lower(name)).matches();
     }
 

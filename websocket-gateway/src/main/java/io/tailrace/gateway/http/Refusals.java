@@ -15,7 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Writes the response to a failed request: always {@code {"code","retriable","text"}} below {@code /v1}, and a line of text elsewhere. */
-final class Refusals {
+public final class Refusals {
 
     private static final Logger LOG = LoggerFactory.getLogger(Refusals.class);
 
@@ -23,7 +23,7 @@ final class Refusals {
 
     private Refusals() {}
 
-    static void mount(Router router) {
+    public static void mount(Router router) {
         router.errorHandler(400, ctx -> tell(ctx, ErrorCode.BAD_FRAME, "the address or the request is malformed"))
                 .errorHandler(404, ctx -> say(ctx, 404, "not-found", "there is nothing at this address"))
                 .errorHandler(405, ctx -> {
@@ -71,7 +71,7 @@ final class Refusals {
     }
 
     /** Writes an error as JSON or as text, depending on the path. */
-    static void say(RoutingContext ctx, int status, String code, String text) {
+    public static void say(RoutingContext ctx, int status, String code, String text) {
         HttpServerResponse response = ctx.response();
         if (String.valueOf(ctx.request().path()).startsWith("/v1/")) {
             Answers.json(response, status, Answers.error(code, false, text));

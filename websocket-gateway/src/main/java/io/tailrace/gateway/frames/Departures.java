@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.frames;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.unix.FileDescriptor;
+import io.netty.channel.unix.UnixChannel;
+import io.netty.handler.ssl.SslHandler;
+import io.tailrace.gateway.frames.SocketWriter.Departure;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the output of one event loop's WebSockets after the loop's queued tasks. Each socket gets one direct write from
+ * a shared buffer. Only the bytes that a socket does not accept at once are kept, in its channel.
+ */
+public final class Departures implements Runnable {
+
+    /** The size of the shared buffer, and so of one write. */
+    static final int ROOM = 64 * 1024;
+
+    /** The number of sockets that one task writes to. That takes about a millisecond, after which other tasks run. */
+    private static final int AT_ONCE = 128;
+
+    private final Executor later;
+
+    /**
+     * The pending output of each socket, in a ring whose length is a power of two. A socket keeps only its index,
+     * called a ticket, because thousands of references from old objects to young ones would dominate garbage
+     * collection.
+     */
+    private @Nullable Departure[] waiting = new Departure[AT_ONCE];
+
+    /** The ring positions of the next output to send, and of the next one to add. */
+    private int first;
+
+    private int end;
+    private final ByteBuffer memory = ByteBuffer.allocateDirect(ROOM);
+    private final ByteBuf room = Unpooled.wrappedBuffer(memory);
+    private boolean due;
+
+    /** @param later runs a task on the event loop, after the queued ones */
+    public Departures(Executor later) {
+        this.later = later;
+    }
+
+    /**
+     * Schedules a socket's output to be sent after the event loop's queued tasks. Returns an index with which
+     * {@link #at} finds it until then.
+     */
+    int add(Departure departure) {
+        if (end - first == waiting.length) {
+            grow();
+        }
+        waiting[end & waiting.length - 1] = departure;
+        if (!due) {
+            due = true;
+            later.execute(this);
+        }
+        return end++;
+    }
+
+    private void grow() {
+        Departure[] more = new Departure[2 * waiting.length];
+        for (int ticket = first; ticket != end; ticket++) {
+            more[ticket & more.length - 1] = at(ticket);
+        }
+        waiting = more;
+    }
+
+    Departure at(int ticket) {
+        return Objects.requireNonNull(waiting[ticket & waiting.length - 1]);
+    }
+
+    @Override
+    public void run() {
+        for (int i = 0; i < AT_ONCE; i++) {
+            if (first == end) {
+                due = false;
+                return;
+            }
+            Departure next = at(first);
+            waiting[first & waiting.length - 1] = null;
+            first++;
+            next.run();
+        }
+        later.execute(this);
+    }
+
+    /** Returns the shared buffer. The caller must fill and send it before the next call. */
+    ByteBuf room() {
+        return room.clear();
+    }
+
+    /**
+     * Returns the descriptor for direct writes, or null if bytes must pass the channel's handlers, as with TLS. Call it once per socket, as it
+     * searches the pipeline.
+     */
+    static @Nullable FileDescriptor directTo(ChannelHandlerContext socket) {
+        return socket.channel() instanceof UnixChannel plain
+                        && socket.pipeline().get(SslHandler.class) == null
+                ? plain.fd()
+                : null;
+    }
+
+    /**
+     * Sends the contents of the shared buffer. A socket that fails is closed.
+     *
+     * @param direct the result of {@link #directTo}
+     */
+    void send(ChannelHandlerContext socket, @Nullable FileDescriptor direct) {
+        if (direct != null && isFree(socket)) {
+            try {
+                room.skipBytes(direct.write(memory, 0, room.writerIndex()));
+            } catch (IOException broken) {
+                ChannelFuture unused = socket.channel().close();
+                return;
+            }
+        }
+        if (room.isReadable()) {
+            ByteBuf kept = socket.alloc().directBuffer(room.readableBytes()).writeBytes(room);
+            ChannelFuture unused = socket.writeAndFlush(kept, socket.voidPromise());
+        }
+    }
+
+    /** Whether the channel has no pending bytes that must go first. */
+    private static boolean isFree(ChannelHandlerContext socket) {
+        ChannelOutboundBuffer queue = socket.channel().unsafe().outboundBuffer();
+        return queue != null && queue.totalPendingWriteBytes() == 0;
+    }
+}

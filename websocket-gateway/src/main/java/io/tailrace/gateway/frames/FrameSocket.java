@@ -1,0 +1,356 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.frames;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
+import io.netty.handler.codec.http.websocketx.BinaryWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.CorruptedWebSocketFrameException;
+import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.WebSocket13FrameDecoder;
+import io.netty.handler.codec.http.websocketx.WebSocketDecoderConfig;
+import io.netty.handler.codec.http.websocketx.WebSocketFrame;
+import io.netty.handler.codec.http.websocketx.WebSocketFrameEncoder;
+import io.netty.handler.codec.http.websocketx.extensions.WebSocketExtension;
+import io.netty.util.ReferenceCountUtil;
+import io.netty.util.concurrent.Future;
+import io.tailrace.gateway.wire.Inflate;
+import io.tailrace.gateway.wire.Utf8;
+import io.vertx.core.http.ServerWebSocket;
+import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.internal.http.WebSocketInternal;
+import io.vertx.core.net.impl.ShutdownEvent;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One WebSocket after its handshake (RFC 6455), on Netty's frames. It assembles messages, answers pings and performs
+ * the closing handshake. It takes the connection over from Vert.x, whose write queue and other unused state would be
+ * six sevenths of an idle connection's memory.
+ *
+ * <p>Belongs to the socket's event loop. It calls its listener on the given Vert.x context of that event loop.
+ */
+public final class FrameSocket extends ChannelInboundHandlerAdapter {
+
+    public static final int NORMAL = 1000;
+    public static final int PROTOCOL_ERROR = 1002;
+    public static final int GOING_AWAY = 1001;
+    public static final int UNSUPPORTED = 1003;
+    static final int BAD_DATA = 1007;
+    static final int TOO_BIG = 1009;
+    public static final int RESTART = 1012;
+
+    /** How long to wait for the peer's close frame. */
+    private static final long CLOSING_MS = 10_000;
+
+    private static final int CLOSE = 0x88;
+    private static final int PONG = 0x8A;
+    private static final int LONGEST_CONTROL = 125;
+
+    /** The reserved bit that marks a compressed message (RFC 7692). */
+    private static final int PACKED = WebSocketExtension.RSV1;
+
+    /** How long to wait for the peer's close frame when the node stops. */
+    private static final long STOPPING_MS = 500;
+
+    /** The Vert.x handler that blocks messages until Vert.x has installed its own WebSocket handler, which this class replaces. */
+    private static final String WAITING_FOR_VERTX = "unsolicitedMessageHandler";
+
+    private final ContextInternal context;
+    private final ChannelHandlerContext channel;
+    private final int mostBytes;
+    private final @Nullable Inflate inflate;
+    private Listener listener = Listener.NOBODY;
+
+    /** The fragments of an incomplete message; otherwise null. */
+    private byte @Nullable [] begun;
+
+    private boolean begunIsText;
+    private boolean begunIsPacked;
+    private boolean closing;
+
+    /** Receives the events of a socket. */
+    public interface Listener {
+
+        Listener NOBODY = new Listener() {};
+
+        default void onText(String text) {}
+
+        default void onBinary(byte[] bytes) {}
+
+        default void onPong(ByteBuf content) {}
+
+        /** The client has sent a close frame. Called before {@link #onClosing}. @param status of the frame, or -1 */
+        default void onGoodbye(int status) {}
+
+        /** Called before the socket closes. It is the last chance to send a message. */
+        default void onClosing() {}
+
+        /** A full socket accepts bytes again. */
+        default void onWritable() {}
+
+        /** Called when the socket has closed. No callback follows. */
+        default void onClosed() {}
+    }
+
+    private FrameSocket(ContextInternal context, ServerWebSocket socket, int mostBytes, @Nullable Inflate inflate) {
+        this.context = context;
+        this.inflate = inflate;
+        this.mostBytes = mostBytes;
+        ChannelHandlerContext replaced = ((WebSocketInternal) socket).channelHandlerContext();
+        replaced.pipeline().replace(replaced.name(), "socket", this);
+        this.channel = replaced.pipeline().context(this);
+        if (replaced.pipeline().get(WAITING_FOR_VERTX) != null) {
+            replaced.pipeline().remove(WAITING_FOR_VERTX);
+        }
+        replaced.pipeline().remove(WebSocketFrameEncoder.class);
+        if (inflate != null) {
+            letThroughPacked(replaced.pipeline());
+        }
+    }
+
+    /** Replaces Vert.x's frame decoder, which rejects extensions. */
+    private void letThroughPacked(ChannelPipeline pipeline) {
+        ChannelHandlerContext strict = pipeline.context(WebSocket13FrameDecoder.class);
+        WebSocketDecoderConfig config = WebSocketDecoderConfig.newBuilder()
+                .allowExtensions(true)
+                .maxFramePayloadLength(mostBytes)
+                .closeOnProtocolViolation(false)
+                .build();
+        pipeline.replace(strict.name(), strict.name(), new WebSocket13FrameDecoder(config));
+    }
+
+    /**
+     * Takes exclusive ownership of a socket. Call it before anything is read from the socket.
+     *
+     * @param mostBytes the maximum size of a message
+     * @param inflate null unless both sides have agreed on compression
+     */
+    public static FrameSocket takeOver(
+            ServerWebSocket socket, ContextInternal context, int mostBytes, @Nullable Inflate inflate) {
+        return new FrameSocket(context, socket, mostBytes, inflate);
+    }
+
+    /** Lets the first bytes from the client wait for their turn in a queue. */
+    public void readFirstIn(SetupQueue queue) {
+        ChannelPipeline pipeline = channel.pipeline();
+        ChannelHandlerContext decoder = pipeline.context(WebSocket13FrameDecoder.class);
+        if (decoder != null) { // drafts of the protocol have other decoders
+            pipeline.addBefore(decoder.name(), "firstRead", new FirstRead(queue));
+        }
+    }
+
+    /** Whether the peer accepts compressed messages. */
+    boolean takesPacked() {
+        return inflate != null;
+    }
+
+    public void listen(Listener receiver) {
+        listener = receiver;
+    }
+
+    /** Returns the channel to which encoded frames are written. */
+    ChannelHandlerContext channel() {
+        return channel;
+    }
+
+    /** Whether the socket is closing or closed, so that nothing may be written. */
+    public boolean isClosed() {
+        return closing || !channel.channel().isActive();
+    }
+
+    /** Stops reading until {@link #resume}. Messages that were already read still reach the listener. */
+    public void pause() {
+        channel.channel().config().setAutoRead(false);
+    }
+
+    public void resume() {
+        channel.channel().config().setAutoRead(true);
+    }
+
+    public void close(int status, String reason) {
+        if (!isClosed()) {
+            listener.onClosing();
+            closing = true;
+            CloseWebSocketFrame close = new CloseWebSocketFrame(status, reason);
+            ChannelFuture unused = channel.writeAndFlush(control(CLOSE, close.content()), channel.voidPromise());
+            close.release();
+            endWithin(CLOSING_MS);
+        }
+    }
+
+    private void endWithin(long delayMs) {
+        Future<?> unused = channel.executor().schedule(this::end, delayMs, TimeUnit.MILLISECONDS);
+    }
+
+    private void end() {
+        ChannelFuture unused = channel.close();
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext same, Object message) {
+        try {
+            if (message instanceof WebSocketFrame frame) {
+                context.dispatch(frame, this::onFrame);
+            }
+        } finally {
+            ReferenceCountUtil.release(message);
+        }
+    }
+
+    private void onFrame(WebSocketFrame frame) {
+        if (isOutOfOrder(frame)) {
+            close(PROTOCOL_ERROR, "a reserved bit is set");
+        } else if (frame instanceof CloseWebSocketFrame close) {
+            onClose(close);
+        } else if (closing) {
+            return; // the peer sent it before it received the close frame
+        } else if (frame instanceof PongWebSocketFrame) {
+            listener.onPong(frame.content());
+        } else if (frame instanceof PingWebSocketFrame) {
+            pong(frame.content());
+        } else {
+            onPart(frame);
+        }
+    }
+
+    /** Whether a frame has an invalid reserved bit. Only the first frame of a message may mark it as compressed (RFC 7692, section 6.1). */
+    private static boolean isOutOfOrder(WebSocketFrame frame) {
+        boolean begins = frame instanceof TextWebSocketFrame || frame instanceof BinaryWebSocketFrame;
+        return frame.rsv() != 0 && !(frame.rsv() == PACKED && begins);
+    }
+
+    /** Encodes a control frame. These are short, and a server does not mask them (RFC 6455, section 5.5). */
+    private ByteBuf control(int kind, ByteBuf content) {
+        int length = Math.min(LONGEST_CONTROL, content.readableBytes());
+        return channel.alloc()
+                .directBuffer(2 + length)
+                .writeByte(kind)
+                .writeByte(length)
+                .writeBytes(content, content.readerIndex(), length);
+    }
+
+    /** Answers a ping, unless the client has stopped reading. */
+    private void pong(ByteBuf content) {
+        if (channel.channel().isWritable()) {
+            ChannelFuture unused = channel.writeAndFlush(control(PONG, content), channel.voidPromise());
+        }
+    }
+
+    /** Handles a message or a fragment. The decoder has checked that fragments belong to one message. */
+    private void onPart(WebSocketFrame frame) {
+        boolean text = frame instanceof TextWebSocketFrame || begunIsText && !(frame instanceof BinaryWebSocketFrame);
+        ByteBuf content = frame.content();
+        byte[] before = begun;
+        boolean packed = before == null ? frame.rsv() == PACKED : begunIsPacked;
+        int length = content.readableBytes() + (before == null ? 0 : before.length);
+        if (length > mostBytes) {
+            close(TOO_BIG, "a message has at most " + mostBytes + " bytes");
+        } else if (before == null && frame.isFinalFragment() && text && !packed) {
+            onText(content.nioBuffer());
+        } else {
+            byte[] bytes = joined(before, content);
+            begun = frame.isFinalFragment() ? null : bytes;
+            begunIsText = text && begun != null;
+            begunIsPacked = packed && begun != null;
+            if (frame.isFinalFragment()) {
+                onWhole(bytes, text, packed);
+            }
+        }
+    }
+
+    private void onWhole(byte[] message, boolean text, boolean packed) {
+        byte[] bytes = message;
+        if (packed && inflate != null) {
+            try {
+                bytes = inflate.unpacked(message, mostBytes);
+            } catch (Inflate.BrokenException broken) {
+                close(broken.isTooLong() ? TOO_BIG : BAD_DATA, String.valueOf(broken.getMessage()));
+                return;
+            }
+        }
+        if (text) {
+            onText(ByteBuffer.wrap(bytes));
+        } else {
+            listener.onBinary(bytes);
+        }
+    }
+
+    /** Rejects invalid UTF-8, which decoding would corrupt (RFC 6455, section 8.1). */
+    private void onText(ByteBuffer bytes) {
+        if (Utf8.isValid(bytes)) {
+            listener.onText(StandardCharsets.UTF_8.decode(bytes).toString());
+        } else {
+            close(BAD_DATA, "a text message must be UTF-8");
+        }
+    }
+
+    private static byte[] joined(byte @Nullable [] before, ByteBuf content) {
+        if (before == null) {
+            return ByteBufUtil.getBytes(content);
+        }
+        byte[] bytes = Arrays.copyOf(before, before.length + content.readableBytes());
+        content.getBytes(content.readerIndex(), bytes, before.length, content.readableBytes());
+        return bytes;
+    }
+
+    /** Echoes the close frame, and ends the connection. */
+    private void onClose(CloseWebSocketFrame close) {
+        if (closing) {
+            end();
+        } else {
+            listener.onGoodbye(close.statusCode());
+            listener.onClosing();
+            closing = true;
+            ChannelFuture unused =
+                    channel.writeAndFlush(control(CLOSE, close.content())).addListener(ChannelFutureListener.CLOSE);
+            endWithin(CLOSING_MS);
+        }
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext same) {
+        if (same.channel().isWritable()) {
+            // Notify in a later task, because Netty calls this during a flush that would miss bytes written now.
+            context.runOnContext(later -> listener.onWritable());
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext same) {
+        Listener receiver = listener;
+        listener = Listener.NOBODY;
+        begun = null;
+        context.dispatch(ended -> receiver.onClosed());
+    }
+
+    /** Handles the node's shutdown, which does not wait long for clients. */
+    @Override
+    public void userEventTriggered(ChannelHandlerContext same, Object event) {
+        ReferenceCountUtil.release(event);
+        if (event instanceof ShutdownEvent) {
+            close(RESTART, "the server stops");
+            endWithin(STOPPING_MS);
+        }
+    }
+
+    /** After an invalid frame the decoder discards all input. As Vert.x configures it, it sends no close frame, so this method does. */
+    @Override
+    public void exceptionCaught(ChannelHandlerContext same, Throwable failure) {
+        if (failure instanceof CorruptedWebSocketFrameException bad) {
+            close(bad.closeStatus().code(), bad.closeStatus().reasonText());
+        } else {
+            end();
+        }
+    }
+}

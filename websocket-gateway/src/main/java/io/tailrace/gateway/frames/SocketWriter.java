@@ -1,0 +1,376 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.frames;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.unix.FileDescriptor;
+import io.tailrace.gateway.session.Filter;
+import io.tailrace.gateway.session.ServerFrame;
+import io.tailrace.gateway.wire.BinaryFrames;
+import io.tailrace.gateway.wire.Deflate;
+import io.tailrace.gateway.wire.Encoding;
+import io.tailrace.gateway.wire.ServerFrames;
+import io.tailrace.gateway.wire.View;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.internal.buffer.BufferInternal;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the frames of one WebSocket (RFC 6455, section 5.2). It bypasses Vert.x, which would need a promise, a frame
+ * object and a flush per frame. {@link Departures} sends all frames of an event loop turn in one write. All frames
+ * except the closing one take this path, so they keep their order.
+ *
+ * <p>A server does not mask frames, so records are copied unchanged from shared bytes. A message larger than the
+ * socket's queue limit is sent in fragments, each copied when the socket can accept it. So a large record for a
+ * thousand readers is in memory once. Later messages wait behind it, and only refer to the shared bytes.
+ *
+ * <p>If the client supports it, records are compressed (RFC 7692), once for all receivers: see {@link Deflate}. Other
+ * frames are short and stay uncompressed.
+ *
+ * <p>Belongs to the socket's event loop.
+ */
+public final class SocketWriter {
+
+    private static final int FINAL = 0x80;
+
+    /** The reserved bit of a compressed message, in its first frame (RFC 7692, section 6). */
+    private static final int PACKED = 0x40;
+
+    private static final int CONTINUED = 0;
+    private static final int TEXT = 1;
+    private static final int BINARY = 2;
+    private static final int PING = 9;
+    private static final int SHORT_LENGTH = 125;
+    private static final int TWO_BYTES = 126;
+    private static final int EIGHT_BYTES = 127;
+    private static final int LONGEST_HEADER = 10;
+
+    private static final int MOST_WAITING = 256 * 1024;
+    private static final WriteBufferWaterMark QUEUE = new WriteBufferWaterMark(64 * 1024, MOST_WAITING);
+
+    /** The longest message that is sent unfragmented. */
+    static final int WHOLE = MOST_WAITING;
+
+    private static final int FRAGMENT = 64 * 1024;
+
+    /** The longest message that is combined with others in one write. */
+    private static final int GATHERED = 16 * 1024;
+
+    private static final byte[] NOTHING = {};
+
+    /**
+     * The first bytes of a data message are precomputed for the subscription ids below this number. Clients number
+     * their subscriptions from 0 or 1, and most have few.
+     */
+    private static final int SHARED_HEADS = 16;
+
+    private static final byte[][] JSON_HEADS = firstHeads(false);
+    private static final byte[][] BINARY_HEADS = firstHeads(true);
+    private static final byte[][] PACKED_JSON_HEADS = packed(JSON_HEADS);
+    private static final byte[][] PACKED_BINARY_HEADS = packed(BINARY_HEADS);
+
+    private final FrameSocket socket;
+    private final Departures departures;
+    private final boolean binary;
+    private final ChannelHandlerContext channel;
+    private final @Nullable FileDescriptor direct;
+    private final Runnable onDrained;
+
+    /** Whether this socket has output that waits in {@link Departures} to be sent. */
+    private boolean departs;
+
+    private int ticket;
+
+    /** Whether the channel needs a flush at the end of the turn. */
+    private boolean written;
+
+    /** The unsent part of a fragmented message. */
+    private @Nullable ByteBuf rest;
+
+    /** The messages that wait behind a fragmented one; null while there are none. */
+    private @Nullable Deque<Message> behind;
+
+    /** The messages of one socket in one turn, in order. */
+    static final class Departure {
+        private final SocketWriter writer;
+        private @Nullable Message first;
+        private @Nullable Message last;
+
+        /** The size of these messages, including frame headers. */
+        private int bytes;
+
+        private Departure(SocketWriter writer) {
+            this.writer = writer;
+        }
+
+        /** Sends the messages at the end of the turn. */
+        void run() {
+            writer.depart(this);
+        }
+
+        private void add(Message message, int length) {
+            Message before = last;
+            if (before == null) {
+                first = message;
+            } else {
+                before.next = message;
+            }
+            last = message;
+            bytes += LONGEST_HEADER + length;
+        }
+
+        private @Nullable Message takeAll() {
+            Message all = first;
+            first = null;
+            last = null;
+            bytes = 0;
+            return all;
+        }
+    }
+
+    private static final class Message {
+        private final int kind;
+        private final byte[] head;
+        private final ByteBuf body;
+
+        /** The next message of the same turn. */
+        private @Nullable Message next;
+
+        Message(int kind, byte[] head, ByteBuf body) {
+            this.kind = kind;
+            this.head = head;
+            this.body = body;
+        }
+
+        int length() {
+            return head.length + body.readableBytes();
+        }
+    }
+
+    /**
+     * @param departures the sender of the socket's event loop
+     * @param binary whether frames that have a binary form, such as records, use it
+     * @param onDrained runs when a full socket accepts bytes again
+     */
+    public SocketWriter(FrameSocket socket, Departures departures, boolean binary, Runnable onDrained) {
+        this.socket = socket;
+        this.departures = departures;
+        this.binary = binary;
+        this.channel = socket.channel();
+        this.direct = Departures.directTo(channel);
+        this.onDrained = onDrained;
+        channel.channel().config().setWriteBufferWaterMark(QUEUE);
+    }
+
+    /** Whether further messages would queue up. {@code onDrained} runs when that ends. */
+    public boolean isFull() {
+        return rest != null || !channel.channel().isWritable();
+    }
+
+    public void send(ServerFrame frame) {
+        byte[] bytes = binary ? BinaryFrames.bytes(frame) : null;
+        if (bytes != null) {
+            send(new Message(BINARY, bytes, Unpooled.EMPTY_BUFFER));
+        } else {
+            byte[] text = ServerFrames.text(frame).getBytes(StandardCharsets.UTF_8);
+            send(new Message(TEXT, text, Unpooled.EMPTY_BUFFER));
+        }
+    }
+
+    /** Returns the start of a subscription's data message. Callers must not change it, as subscriptions with the same id share it. */
+    public byte[] dataHead(long id) {
+        byte[][] first = binary ? BINARY_HEADS : JSON_HEADS;
+        return id >= 0 && id < first.length ? first[(int) id] : dataHead(binary, id);
+    }
+
+    /** Like {@link #dataHead}, as the start of a compressed message for {@link #sendPacked}. */
+    public byte[] packedDataHead(long id) {
+        byte[][] first = binary ? PACKED_BINARY_HEADS : PACKED_JSON_HEADS;
+        return id >= 0 && id < first.length ? first[(int) id] : Deflate.stored(dataHead(binary, id));
+    }
+
+    private static byte[][] firstHeads(boolean binary) {
+        byte[][] heads = new byte[SHARED_HEADS][];
+        for (int id = 0; id < SHARED_HEADS; id++) {
+            heads[id] = dataHead(binary, id);
+        }
+        return heads;
+    }
+
+    private static byte[][] packed(byte[][] heads) {
+        return Arrays.stream(heads).map(Deflate::stored).toArray(byte[][]::new);
+    }
+
+    private static byte[] dataHead(boolean binary, long id) {
+        return binary
+                ? BinaryFrames.dataHead(id)
+                : ("{\"type\":\"data\",\"id\":" + id + ",").getBytes(StandardCharsets.US_ASCII);
+    }
+
+    /** Returns this socket's encoding and compression, combined with a filter. */
+    public View view(Filter filter) {
+        return new View(binary ? Encoding.BINARY_FRAME : Encoding.JSON_FRAME, filter, socket.takesPacked());
+    }
+
+    /** Sends records as one message of two parts. The second part is shared with other sockets. */
+    public void send(byte[] head, Buffer body) {
+        send(new Message(binary ? BINARY : TEXT, head, ((BufferInternal) body).getByteBuf()));
+    }
+
+    /** Like {@link #send(byte[], Buffer)}, where both parts are pieces of a DEFLATE stream. */
+    public void sendPacked(byte[] head, Buffer body) {
+        send(new Message(PACKED | (binary ? BINARY : TEXT), head, ((BufferInternal) body).getByteBuf()));
+    }
+
+    private void send(Message message) {
+        if (rest != null) {
+            if (behind == null) {
+                behind = new ArrayDeque<>();
+            }
+            behind.add(message);
+            return;
+        }
+        int length = message.length();
+        if (length <= GATHERED) {
+            gather(message, length);
+        } else if (length <= WHOLE) {
+            ByteBuf body = message.body;
+            write(begin(FINAL | message.kind, length)
+                    .writeBytes(message.head)
+                    .writeBytes(body, body.readerIndex(), body.readableBytes()));
+        } else {
+            write(begin(message.kind, message.head.length).writeBytes(message.head));
+            rest = message.body.duplicate();
+            sendRest();
+        }
+    }
+
+    /** Queues a message until the end of the turn, without copying its shared bytes. */
+    private void gather(Message message, int length) {
+        Departure mine = departure();
+        if (mine.bytes + LONGEST_HEADER + length > Departures.ROOM) {
+            leave(mine);
+        }
+        mine.add(message, length);
+    }
+
+    private Departure departure() {
+        if (departs) {
+            return departures.at(ticket);
+        }
+        Departure mine = new Departure(this);
+        ticket = departures.add(mine);
+        departs = true;
+        return mine;
+    }
+
+    private void depart(Departure mine) {
+        departs = false;
+        leave(mine);
+        flush();
+    }
+
+    /** Sends the queued messages at once, as the socket is about to close. */
+    public void hurry() {
+        leave();
+        flush();
+    }
+
+    private void flush() {
+        if (written) {
+            written = false;
+            channel.flush();
+        }
+    }
+
+    private void leave() {
+        if (departs) {
+            leave(departures.at(ticket));
+        }
+    }
+
+    private void leave(Departure mine) {
+        Message next = mine.takeAll();
+        if (next != null && !socket.isClosed()) {
+            ByteBuf room = departures.room();
+            for (; next != null; next = next.next) {
+                ByteBuf body = next.body;
+                header(room, FINAL | next.kind, next.length())
+                        .writeBytes(next.head)
+                        .writeBytes(body, body.readerIndex(), body.readableBytes());
+            }
+            departures.send(channel, direct);
+        }
+    }
+
+    /** Sends as many fragments as the socket accepts. */
+    private void sendRest() {
+        ByteBuf from = rest;
+        while (from != null && channel.channel().isWritable()) {
+            int length = Math.min(FRAGMENT, from.readableBytes());
+            boolean last = length == from.readableBytes();
+            write(begin(last ? FINAL | CONTINUED : CONTINUED, length).writeBytes(from, length));
+            from = last ? null : from;
+        }
+        rest = from;
+    }
+
+    /** The socket takes bytes again. */
+    public void onWritable() {
+        sendRest();
+        while (rest == null && behind != null) {
+            Message next = behind.remove();
+            behind = behind.isEmpty() ? null : behind;
+            send(next);
+        }
+        if (!isFull()) {
+            onDrained.run();
+        }
+    }
+
+    /** Sends a ping, which may go between the fragments of a message. */
+    public void ping() {
+        gather(new Message(PING, NOTHING, Unpooled.EMPTY_BUFFER), 0);
+    }
+
+    /** Sends a ping after all earlier messages. The pong returns this number. */
+    public void ping(long number) {
+        send(new Message(PING, ByteBuffer.allocate(Long.BYTES).putLong(number).array(), Unpooled.EMPTY_BUFFER));
+    }
+
+    private ByteBuf begin(int kind, int length) {
+        return header(channel.alloc().directBuffer(LONGEST_HEADER + length), kind, length);
+    }
+
+    private static ByteBuf header(ByteBuf out, int kind, int length) {
+        out.writeByte(kind);
+        if (length <= SHORT_LENGTH) {
+            out.writeByte(length);
+        } else if (length <= 0xFFFF) {
+            out.writeByte(TWO_BYTES).writeShort(length);
+        } else {
+            out.writeByte(EIGHT_BYTES).writeLong(length);
+        }
+        return out;
+    }
+
+    /** Writes a frame after the queued messages. A socket that fails closes, and its close handler cleans up. */
+    private void write(ByteBuf frame) {
+        leave();
+        if (socket.isClosed()) {
+            frame.release();
+            return;
+        }
+        ChannelFuture unused = channel.write(frame, channel.voidPromise());
+        written = true;
+        departure();
+    }
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.login;
+
+import io.tailrace.gateway.access.Visitor;
+import io.vertx.core.Future;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.ext.web.RoutingContext;
+import io.vertx.ext.web.handler.AuthenticationHandler;
+import java.util.Optional;
+
+/**
+ * Authenticates each request, and rejects it if a required login is missing or wrong.
+ *
+ * @param elsewhere the login at an identity provider; empty if browsers prompt for a name and password
+ */
+public record Login(Reception reception, Optional<LoginResource> elsewhere) implements AuthenticationHandler {
+
+    private static final String VISITOR = "tailrace.visitor";
+
+    @Override
+    public void handle(RoutingContext ctx) {
+        HttpServerRequest request = ctx.request();
+        Future<Visitor> visitor = reception.visitor(request);
+        if (visitor.succeeded()) {
+            enter(ctx, visitor.result());
+            return;
+        }
+        request.pause();
+        visitor.onSuccess(known -> {
+                    request.resume();
+                    enter(ctx, known);
+                })
+                .onFailure(why -> {
+                    if (elsewhere.isPresent() && elsewhere.get().sendAway(ctx)) {
+                        request.resume();
+                    } else {
+                        reception.refuse(request, why);
+                    }
+                });
+    }
+
+    public static void enter(RoutingContext ctx, Visitor visitor) {
+        ctx.put(VISITOR, visitor);
+        ctx.next();
+    }
+
+    /** Returns the client's identity, which this handler has set. */
+    public static Visitor visitor(RoutingContext ctx) {
+        return ctx.get(VISITOR);
+    }
+}

@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.login;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tailrace.gateway.access.Access;
+import io.tailrace.gateway.access.AccessEvent;
+import io.tailrace.gateway.access.Token;
+import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.http.Answers;
+import io.tailrace.gateway.http.OriginPolicy;
+import io.tailrace.gateway.session.ErrorCode;
+import io.tailrace.gateway.stream.EndUsers;
+import io.tailrace.gateway.wire.BadFrameException;
+import io.tailrace.gateway.wire.Jwt;
+import io.vertx.core.Future;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLSession;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Authenticates HTTP clients by a password or a token. Browsers prompt for the password (Basic, RFC 7617) and send it with every request,
+ * including WebSocket handshakes. Pages of other origins use a token, as do browsers after a login by {@link LoginResource}. If authentication
+ * is off, the principal is that of the client certificate, or {@code User:ANONYMOUS}.
+ *
+ * <p>A correct password is cached for some seconds, so a revoked one works for that long. Belongs to one event loop.
+ */
+public final class Reception {
+
+    /** The query parameter for a token, as EventSource cannot send custom headers. */
+    public static final String TOKEN = "token";
+
+    public static final String REVOKED = "the token was revoked";
+
+    private static final String BASIC = "Basic ";
+    private static final String BEARER = "Bearer ";
+
+    /** The prefix of a token in the sub-protocol list, the only WebSocket header that pages can set. */
+    private static final String BEARER_PROTOCOL = "bearer.";
+
+    private static final String PROTOCOLS = "sec-websocket-protocol";
+    private static final long TRUST_NS = TimeUnit.SECONDS.toNanos(5);
+    private static final int MOST_TRUSTED = 1_000;
+    private static final int UNAUTHORIZED = 401;
+
+    /**
+     * The number of dots that identifies a JWT, which has a header, claims and a signature. The gateway's original
+     * token format has only one dot.
+     */
+    private static final int DOTS_IN_JWT = 2;
+
+    private record Trusted(KafkaPrincipal principal, long untilNs) {}
+
+    private final Access access;
+    private final EndUsers users;
+
+    /** Recently verified logins by Authorization header, oldest first. */
+    private final Map<String, Trusted> trusted = new LinkedHashMap<>();
+
+    /**
+     * The most recent identity of a client without a login. It is reused, because many clients come from the same proxy
+     * address.
+     */
+    private @Nullable Visitor last;
+
+    /**
+     * A token cannot be verified yet, because this node has not loaded the revocations. It does not mean that the token
+     * is invalid.
+     */
+    public static final class NotReadyException extends RuntimeException {
+        NotReadyException() {
+            super("this node has not read the revoked tokens yet; try again", null, false, false);
+        }
+    }
+
+    public Reception(Access access, EndUsers users) {
+        this.users = users;
+        this.access = access;
+    }
+
+    /** Returns the identity of a client without a login: that of its certificate, or anonymous. */
+    public Visitor nobody(HttpServerRequest request) {
+        SSLSession session = request.connection().sslSession();
+        Visitor visitor = Visitor.of(
+                session == null ? KafkaPrincipal.ANONYMOUS : access.holder(session), request.remoteAddress(), access);
+        Visitor known = last;
+        if (known != null && known.equals(visitor)) {
+            return known;
+        }
+        last = visitor;
+        return visitor;
+    }
+
+    /** Authenticates a request, at once if authentication is off. Missing or wrong credentials fail with a message for the client. */
+    public Future<Visitor> visitor(HttpServerRequest request) {
+        String token = token(request);
+        if (!minds(token)) {
+            return Future.succeededFuture(nobody(request));
+        }
+        String host = nobody(request).host();
+        if (token != null) {
+            return bearer(token, host)
+                    .onFailure(
+                            why -> access.tell(AccessEvent.noLogin(host, "Bearer", String.valueOf(why.getMessage()))));
+        }
+        String header = request.headers().get(HttpHeaders.AUTHORIZATION);
+        if (header == null && access.loginService().isPresent()) {
+            return LoginResource.session(request)
+                    .map(session -> bearer(session, host))
+                    .orElseGet(() -> Future.failedFuture("log in: open the console, or send a token or a password"));
+        }
+        if (header == null || !begins(header, BASIC)) {
+            return Future.failedFuture("a name and a password are needed, or a token");
+        }
+        Trusted known = trusted.get(header);
+        if (known != null && known.untilNs() - System.nanoTime() > 0) {
+            return Future.succeededFuture(Visitor.of(known.principal(), request.remoteAddress(), access));
+        }
+        return check(header)
+                .onSuccess(principal -> access.tell(AccessEvent.login(principal, host, "Basic")))
+                .onFailure(why -> access.tell(AccessEvent.noLogin(host, "Basic", String.valueOf(why.getMessage()))))
+                .map(principal -> Visitor.of(principal, request.remoteAddress(), access));
+    }
+
+    /**
+     * Returns true if a client without credentials may still send a token in its first frame, as the browser client
+     * does. That applies to clients that name the gateway's sub-protocol or come from another origin. All others get a
+     * login challenge.
+     */
+    public boolean mayTellLater(HttpServerRequest request) {
+        return token(request) == null
+                && request.headers().get(HttpHeaders.AUTHORIZATION) == null
+                && (OriginPolicy.isForeign(request) || request.headers().contains(PROTOCOLS));
+    }
+
+    public boolean asksWho() {
+        return access.asksWho();
+    }
+
+    /** Whether the client has a token that is restricted to some keys. */
+    public boolean isLimitedToKeys(HttpServerRequest request) {
+        String token = token(request);
+        return token != null && find(token).filter(Token::hasKeys).isPresent();
+    }
+
+    /**
+     * Returns true if the client's token must be checked. If authentication is off, only JWTs and tokens with keys or
+     * data are, so that a page behaves in development as in production.
+     */
+    public boolean minds(@Nullable String token) {
+        return access.asksWho()
+                || token != null
+                        && find(token)
+                                .filter(it -> Jwt.isOne(token)
+                                        || it.hasKeys()
+                                        || !it.data().equals(Token.NO_DATA))
+                                .isPresent();
+    }
+
+    private Optional<Token> find(String text) {
+        try {
+            return open(text);
+        } catch (BadFrameException invalid) {
+            return Optional.empty();
+        }
+    }
+
+    private Optional<Token> open(String text) {
+        return Jwt.isOne(text) ? Jwt.open(text, access, System.currentTimeMillis()) : Token.open(text, access);
+    }
+
+    /** Verifies a token of this cluster or of the identity provider. A failure has a message for the client. */
+    public Future<Visitor> bearer(String token, String host) {
+        Future<Visitor> bearer;
+        if (token.chars().filter(it -> it == '.').count() == DOTS_IN_JWT && !Jwt.isOne(token)) {
+            bearer = access.bearer(token)
+                    .map(it -> new Visitor(it.principal(), host, access, Optional.empty(), it.untilMs()));
+        } else if (users.revocations().isLoaded()) {
+            bearer = verify(token).map(it -> Visitor.bearing(it, host, access));
+        } else {
+            return Future.failedFuture(new NotReadyException());
+        }
+        return bearer.onFailure(why -> users.audience().tokenRejected(host, String.valueOf(why.getMessage())));
+    }
+
+    private Future<Token> verify(String text) {
+        Token token;
+        try {
+            token = open(text).orElse(null);
+        } catch (BadFrameException invalid) {
+            return Future.failedFuture("the token is invalid: " + invalid.text());
+        }
+        if (token == null) {
+            return Future.failedFuture("the token is not one of this cluster, or the password of its maker has changed"
+                    + (Jwt.isOne(text)
+                            ? "; the signing key also changes when a node without cluster.secret restarts"
+                            : ""));
+        }
+        if (token.untilMs() <= System.currentTimeMillis()) {
+            return Future.failedFuture("the token has expired; ask for a new one");
+        }
+        return users.revocations().isRevoked(token) ? Future.failedFuture(REVOKED) : Future.succeededFuture(token);
+    }
+
+    public boolean isRevoked(Visitor visitor) {
+        return visitor.token().filter(users.revocations()::isRevoked).isPresent();
+    }
+
+    /** Finds the token in the Authorization header or, for pages that cannot set it, in the sub-protocols or a stream's query. */
+    private static @Nullable String token(HttpServerRequest request) {
+        String header = request.headers().get(HttpHeaders.AUTHORIZATION);
+        if (header != null) {
+            return begins(header, BEARER) ? header.substring(BEARER.length()).strip() : null;
+        }
+        String protocols = request.headers().get(PROTOCOLS);
+        if (protocols != null) {
+            for (String name : protocols.split(",", -1)) {
+                if (name.strip().startsWith(BEARER_PROTOCOL)) {
+                    return name.strip().substring(BEARER_PROTOCOL.length());
+                }
+            }
+        }
+        return request.method().equals(HttpMethod.GET) ? request.getParam(TOKEN) : null;
+    }
+
+    private static boolean begins(String header, String scheme) {
+        return header.regionMatches(true, 0, scheme, 0, scheme.length());
+    }
+
+    private Future<KafkaPrincipal> check(String header) {
+        String pair;
+        try {
+            pair = new String(
+                    Base64.getDecoder().decode(header.substring(BASIC.length()).strip()), UTF_8);
+        } catch (IllegalArgumentException garbled) {
+            return Future.failedFuture("the name and the password are not in Base64");
+        }
+        int colon = pair.indexOf(':');
+        String user = pair.substring(0, Math.max(0, colon));
+        return access.knows(user, pair.substring(colon + 1)).compose(right -> {
+            if (!right) {
+                return Future.failedFuture("wrong name or password");
+            }
+            KafkaPrincipal principal = new KafkaPrincipal(KafkaPrincipal.USER_TYPE, user);
+            trust(header, principal);
+            return Future.succeededFuture(principal);
+        });
+    }
+
+    private void trust(String header, KafkaPrincipal principal) {
+        trusted.remove(header);
+        trusted.put(header, new Trusted(principal, System.nanoTime() + TRUST_NS));
+        if (trusted.size() > MOST_TRUSTED) {
+            trusted.remove(trusted.keySet().iterator().next());
+        }
+    }
+
+    /** Responds with 401 and the reason. A browser then prompts for a password, unless a token failed or an identity provider is configured. */
+    public void refuse(HttpServerRequest request, Throwable why) {
+        if (why instanceof NotReadyException) {
+            Answers.error(request.response(), ErrorCode.UNAVAILABLE, String.valueOf(why.getMessage()));
+        } else {
+            request.response().putHeader("www-authenticate", challenge(request));
+            Answers.text(request.response(), UNAUTHORIZED, String.valueOf(why.getMessage()));
+        }
+        request.resume();
+    }
+
+    /** Returns the header {@code WWW-Authenticate} for a request that could not log in. */
+    public String challenge(HttpServerRequest request) {
+        return token(request) != null
+                ? "Bearer error=\"invalid_token\""
+                : access.loginService().isPresent()
+                        ? "Bearer realm=\"Tailrace\""
+                        : "Basic realm=\"Tailrace\", charset=\"UTF-8\"";
+    }
+}

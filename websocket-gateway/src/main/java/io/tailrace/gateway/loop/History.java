@@ -1,0 +1,241 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.loop;
+
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.http.HttpMemory;
+import io.tailrace.gateway.log.LogSearch;
+import io.tailrace.gateway.search.Match;
+import io.tailrace.gateway.search.Range;
+import io.tailrace.gateway.search.SearchPlan;
+import io.tailrace.gateway.stream.EventLoopServices;
+import io.tailrace.gateway.wire.SearchScan;
+import io.tailrace.log.keys.KeyHits;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.internal.ContextInternal;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * Finds the newest matching records of a topic, for {@code last} and for the value of a key. Only a few searches of one topic run at a
+ * time, so a mass reconnect does not delay other topics. Scans and look-ups by key wait in separate lines. Belongs to one event loop.
+ */
+public final class History {
+
+    private static final int MAX_RUNNING_PER_TOPIC = 2;
+
+    /**
+     * The time limits of a search by scanning, and of one by key index. An indexed search ends long before its limit,
+     * unless the node is overloaded.
+     */
+    private static final long SCAN_NS = TimeUnit.SECONDS.toNanos(3);
+
+    private static final long LOOKUP_NS = TimeUnit.SECONDS.toNanos(10);
+
+    /** How long searches wait for a new index. They hold no memory meanwhile. */
+    private static final long INDEX_WAIT_MS = 30_000;
+
+    private static final LogSearch.Bounds MEMORY = new LogSearch.Bounds(0, 1 << 20);
+
+    private final ContextInternal context;
+    private final EventLoopServices loop;
+    private final Map<LineKey, Line> lines = new HashMap<>();
+
+    private record LineKey(Uuid topic, boolean isByKey) {}
+
+    /** The running and waiting searches of one topic. The limits on connections and subscriptions bound the queue. */
+    private final class Line {
+        private final Queue<Promise<Void>> waiting = new ArrayDeque<>();
+        private int running;
+
+        /** The number of queries for ranges that have begun. The other two fields belong to the last one. */
+        private long queries;
+
+        private List<Integer> partitions = List.of();
+        private Future<List<Range>> ranges = Future.succeededFuture(List.of());
+
+        /**
+         * Returns the ranges of a request's partitions. Any query that began after the request arrived covers all that its client has
+         * seen, so the waiting requests share one.
+         *
+         * @param queriesAtArrival the value of {@link #queries} when the request arrived
+         */
+        Future<List<Range>> ranges(Request request, long queriesAtArrival) {
+            if (!request.isWanted().getAsBoolean()) {
+                return Future.succeededFuture(List.of());
+            }
+            if (queries == queriesAtArrival
+                    || !partitions.equals(request.partitions())
+                    || (ranges.succeeded() && ranges.result().size() < partitions.size())) {
+                queries++;
+                partitions = request.partitions();
+                ranges = loop.reads().ranges(request.topic(), partitions);
+            }
+            return ranges;
+        }
+    }
+
+    /**
+     * @param ranges the offset ranges of the available partitions when the search began
+     * @param matches oldest first. If they did not fit in memory together, none has its encoded record
+     * @param older the ranges that can hold older matches
+     * @param isPartial whether matches can be missing, because time ran out or a partition was unavailable
+     */
+    public record Result(List<Range> ranges, List<Match> matches, List<Range> older, boolean isPartial) {}
+
+    /** @param isWanted false if the client has gone; the search then finds nothing */
+    public record Request(
+            TopicImage topic, List<Integer> partitions, SearchScan scan, int count, BooleanSupplier isWanted) {}
+
+    public History(ContextInternal context, EventLoopServices loop) {
+        this.context = context;
+        this.loop = loop;
+    }
+
+    /** @param consumer uses the result while its memory is reserved */
+    public Future<Void> newest(Request request, Function<Result, Future<Void>> consumer) {
+        LineKey key = new LineKey(request.topic().id(), request.scan().filter().restrictsKey());
+        Line line = lines.computeIfAbsent(key, first -> new Line());
+        long queriesAtArrival = line.queries;
+        return inTurn(key, line, () -> line.ranges(request, queriesAtArrival)
+                        .compose(ranges -> search(request, ranges)))
+                .compose(found -> {
+                    found.getKey()
+                            .shrink(found.getValue().matches().stream()
+                                    .mapToLong(History::size)
+                                    .sum());
+                    return context.succeededFuture(found.getValue())
+                            .compose(consumer)
+                            .onComplete(any -> found.getKey().close());
+                });
+    }
+
+    private Future<Map.Entry<HttpMemory.Share, Result>> search(Request request, List<Range> ranges) {
+        return loop.search()
+                .newestHits(request.topic(), ranges, request.scan().filter(), request.count(), INDEX_WAIT_MS)
+                .compose(hits -> reserve(request).compose(share -> context.succeededFuture()
+                        .compose(now -> new Search(request, ranges, hits).start())
+                        .onFailure(failure -> share.close())
+                        .map(result -> Map.entry(share, result))));
+    }
+
+    private static long size(Match match) {
+        return match.json() == null ? 0 : match.json().length();
+    }
+
+    private <T> Future<T> inTurn(LineKey key, Line line, Supplier<Future<T>> work) {
+        Promise<Void> turn = context.promise();
+        if (line.running < MAX_RUNNING_PER_TOPIC) {
+            line.running++;
+            turn.complete();
+        } else {
+            line.waiting.add(turn);
+        }
+        return turn.future().compose(now -> work.get()).onComplete(done -> {
+            Promise<Void> next = line.waiting.poll();
+            if (next != null) {
+                context.runOnContext(later -> next.complete());
+            } else if (--line.running == 0) {
+                lines.remove(key);
+            }
+        });
+    }
+
+    /** Reserves memory for a search, and keeps waiting for it as long as the client is connected. */
+    private Future<HttpMemory.Share> reserve(Request request) {
+        return HttpMemory.ofThisProcess()
+                .take(context, request.isWanted().getAsBoolean() ? MEMORY.heapBytes() : 0)
+                .recover(noRoom -> reserve(request));
+    }
+
+    /** A search in progress. If one call stops at its memory limit, the next continues where it ended. */
+    private final class Search {
+        private final Request request;
+        private final List<Range> ranges;
+        private final List<Match> matches = new ArrayList<>();
+        private final Set<Integer> unread = new TreeSet<>();
+        private final Map<PartitionKey, KeyHits> hits;
+        private long deadlineNs;
+
+        Search(Request request, List<Range> ranges, Map<PartitionKey, KeyHits> hits) {
+            this.request = request;
+            this.ranges = ranges;
+            this.hits = hits;
+        }
+
+        /** Searches the ranges that the index has not ruled out. Usually that is one. */
+        Future<Result> start() {
+            List<Range> open = new ArrayList<>();
+            boolean isIndexed = true;
+            for (Range range : ranges) {
+                KeyHits found = hits.get(PartitionKey.of(request.topic(), range.partition()));
+                isIndexed &= found != null || range.length() == 0;
+                if (found == null || !found.offsets().isEmpty() || found.from() > range.from()) {
+                    open.add(range);
+                }
+            }
+            deadlineNs = System.nanoTime() + (isIndexed ? LOOKUP_NS : SCAN_NS);
+            return run(open);
+        }
+
+        private Future<Result> run(List<Range> open) {
+            if (!request.isWanted().getAsBoolean()) {
+                return Future.succeededFuture(result(open));
+            }
+            int wanted = request.count() - matches.size();
+            SearchPlan plan = new SearchPlan(true, open, wanted);
+            LogSearch.Bounds bounds = new LogSearch.Bounds(deadlineNs - System.nanoTime(), MEMORY.answerBytes());
+            return loop.search()
+                    .run(request.topic(), plan, request.scan(), wanted, bounds, hits)
+                    .compose(answer -> {
+                        boolean isRepeated = !matches.isEmpty();
+                        matches.addAll(answer.matches());
+                        unread.addAll(answer.unread());
+                        if (isRepeated) {
+                            matches.replaceAll(
+                                    it -> new Match(it.partition(), it.offset(), it.timestampMs(), it.bytes(), null));
+                        }
+                        return matches.size() == request.count()
+                                        || answer.rest().isEmpty()
+                                        || deadlineNs - System.nanoTime() <= 0
+                                ? Future.succeededFuture(result(answer.rest()))
+                                : run(answer.rest());
+                    });
+        }
+
+        private Result result(List<Range> rest) {
+            matches.sort(Comparator.comparingLong(Match::timestampMs)
+                    .thenComparingInt(Match::partition)
+                    .thenComparingLong(Match::offset));
+            List<Range> older = new ArrayList<>(rest);
+            older.removeIf(range -> unread.contains(range.partition()));
+            for (Range range : ranges) {
+                if (unread.contains(range.partition())) {
+                    long until = matches.stream()
+                            .filter(it -> it.partition() == range.partition())
+                            .mapToLong(Match::offset)
+                            .min()
+                            .orElse(range.until());
+                    older.add(new Range(range.partition(), range.from(), until, Range.UNKNOWN));
+                }
+            }
+            boolean isPartial = !unread.isEmpty()
+                    || ranges.size() < request.partitions().size()
+                    || (matches.size() < request.count() && !rest.isEmpty());
+            return new Result(ranges, matches, older, isPartial);
+        }
+    }
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.loop;
+
+import io.vertx.core.Vertx;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Pings the long-lived connections of one event loop. One timer serves all of them, a few per tick, because thousands
+ * of pings at once would delay other traffic.
+ */
+public final class Pulse {
+
+    /** The number of timer ticks in which all connections are checked once. */
+    static final int TICKS = 250;
+
+    private static final long NO_TIMER = -1;
+    private static final long RECHECK_MS = 100;
+
+    private final Vertx vertx;
+    private final int most;
+    private final long tickMs;
+
+    /**
+     * The connections, grouped by the tick in which they are checked. The tick is computed from the connection, so
+     * removal needs no search.
+     */
+    private final List<Set<Pulsed>> rounds = new ArrayList<>(TICKS);
+
+    private long timer = NO_TIMER;
+    private int tick;
+    private int size;
+    private boolean rechecks;
+
+    /**
+     * @param most the maximum number of connections
+     * @param roundMs how often each connection is checked
+     */
+    public Pulse(Vertx vertx, int most, long roundMs) {
+        this.vertx = vertx;
+        this.most = most;
+        this.tickMs = Math.max(1, roundMs / TICKS);
+        for (int i = 0; i < TICKS; i++) {
+            rounds.add(new HashSet<>());
+        }
+    }
+
+    public boolean isFull() {
+        return size >= most;
+    }
+
+    private Set<Pulsed> round(Pulsed connection) {
+        return rounds.get(Math.floorMod(System.identityHashCode(connection), TICKS));
+    }
+
+    public void add(Pulsed connection) {
+        size += round(connection).add(connection) ? 1 : 0;
+        if (timer == NO_TIMER) {
+            timer = vertx.setPeriodic(tickMs, due -> tick(System.currentTimeMillis()));
+        }
+    }
+
+    public void remove(Pulsed connection) {
+        size -= round(connection).remove(connection) ? 1 : 0;
+        if (size == 0 && timer != NO_TIMER) {
+            vertx.cancelTimer(timer);
+            timer = NO_TIMER;
+        }
+    }
+
+    /** Checks the connections of the next tick. One round of ticks covers all of them. */
+    void tick(long nowMs) {
+        tick = (tick + 1) % TICKS;
+        List.copyOf(rounds.get(tick)).forEach(connection -> connection.pulse(nowMs));
+    }
+
+    /** Whether the timer runs, which costs CPU. */
+    boolean isRunning() {
+        return timer != NO_TIMER;
+    }
+
+    /** @param spreadMs the time over which the clients' reconnects are spread */
+    public void drain(long spreadMs) {
+        List<Pulsed> all = rounds.stream().flatMap(Set::stream).toList();
+        for (int i = 0; i < all.size(); i++) {
+            all.get(i).drain((i + 1) * spreadMs / all.size());
+        }
+    }
+
+    /**
+     * Makes every connection check whether its token was revoked. The check is delayed by a tenth of a second, so that
+     * one check covers many revocations.
+     */
+    public void recheck() {
+        if (!rechecks && size > 0) {
+            rechecks = true;
+            vertx.setTimer(RECHECK_MS, due -> {
+                rechecks = false;
+                rounds.stream().flatMap(Set::stream).toList().forEach(Pulsed::recheck);
+            });
+        }
+    }
+
+    public int size() {
+        return size;
+    }
+}

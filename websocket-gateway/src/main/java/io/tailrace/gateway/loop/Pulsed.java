@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.loop;
+
+/** A connection that {@link Pulse} checks periodically and notifies when the server stops. */
+public interface Pulsed {
+
+    /** Sends a keep-alive, or closes a dead connection. */
+    void pulse(long nowMs);
+
+    /**
+     * Asks the client to reconnect, and closes the connection.
+     *
+     * @param afterMs the client's delay, which spreads the reconnects
+     */
+    void drain(long afterMs);
+
+    /** Closes the connection if its token was revoked. */
+    default void recheck() {}
+}

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.loop;
+
+import io.tailrace.gateway.decoding.RegistryLag;
+import io.tailrace.gateway.frames.Departures;
+import io.tailrace.gateway.login.Reception;
+import io.tailrace.gateway.presence.Presence;
+import io.tailrace.gateway.session.Limits;
+import io.tailrace.gateway.session.PublishSessions;
+import io.tailrace.gateway.stream.EventLoopServices;
+import io.tailrace.gateway.wire.Inflate;
+import io.vertx.core.internal.ContextInternal;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The services that all connections of one event loop share.
+ *
+ * @param inflate decompresses client messages; null if compression is off in both directions
+ */
+public record Shared(
+        int nodeId,
+        ContextInternal context,
+        EventLoopServices loop,
+        TopicFinder topics,
+        Limits limits,
+        Pulse pulse,
+        Departures departures,
+        PublishSessions sessions,
+        Reception reception,
+        Presence presence,
+        RegistryLag registry,
+        History history,
+        @Nullable Inflate inflate) {}

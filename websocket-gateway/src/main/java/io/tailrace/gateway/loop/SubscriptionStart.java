@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.loop;
+
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.search.Match;
+import io.tailrace.gateway.search.Older;
+import io.tailrace.gateway.search.Range;
+import io.tailrace.gateway.session.Chunk;
+import io.tailrace.gateway.session.From;
+import io.tailrace.gateway.session.Position;
+import io.tailrace.gateway.session.StartPoint;
+import io.tailrace.gateway.stream.SubscriptionHost;
+import io.tailrace.gateway.stream.SubscriptionHost.Past;
+import io.tailrace.gateway.wire.SearchScan;
+import io.tailrace.gateway.wire.View;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens subscriptions that begin with the newest records. It searches backwards from the log's end at the time of the subscription. The
+ * subscription continues at that end, so no record is missing or repeated.
+ */
+public final class SubscriptionStart {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SubscriptionStart.class);
+
+    private SubscriptionStart() {}
+
+    /** Opens a subscription with any kind of start. */
+    public static void open(
+            Shared shared, TopicImage topic, List<Integer> partitions, View view, From from, SubscriptionHost host) {
+        if (!(from instanceof From.Last last)) {
+            host.open(from.starts(topic.id(), partitions));
+            return;
+        }
+        History.Request request =
+                new History.Request(topic, partitions, new SearchScan(view), last.count(), () -> !host.isClosed());
+        shared.history()
+                .newest(request, found -> {
+                    host.history(new Older(found.older(), found.isPartial()));
+                    open(partitions, view, found.ranges(), found.matches(), host);
+                    return Future.succeededFuture();
+                })
+                .onFailure(lost -> {
+                    LOG.error("no history for a subscriber; topic={}", topic.name(), lost);
+                    host.history(new Older(List.of(), true));
+                    host.open(from.starts(topic.id(), partitions));
+                });
+    }
+
+    private static void open(
+            List<Integer> partitions, View view, List<Range> ranges, List<Match> found, SubscriptionHost host) {
+        Map<Integer, StartPoint> starts = new TreeMap<>();
+        partitions.forEach(partition -> starts.put(partition, new StartPoint.Latest()));
+        Map<Integer, Long> ends = new HashMap<>();
+        for (Range range : ranges) {
+            starts.put(range.partition(), new StartPoint.At(Position.at(range.until())));
+            ends.put(range.partition(), range.until());
+        }
+        List<Past> past = new ArrayList<>();
+        for (Match match : found.reversed()) {
+            starts.put(match.partition(), new StartPoint.At(Position.at(match.offset())));
+            Buffer body = match.json();
+            if (body != null && !view.showsBatches()) {
+                // After a partition's last match, continue at the end of the searched range, because no record in
+                // between matches.
+                Position next = Position.at(ends.getOrDefault(match.partition(), match.offset() + 1));
+                Position at = Position.at(match.offset());
+                ends.put(match.partition(), match.offset());
+                past.add(new Past(match.partition(), new Chunk<>(at, next, 1, match.bytes(), body)));
+            }
+        }
+        host.open(starts, past.reversed());
+    }
+}

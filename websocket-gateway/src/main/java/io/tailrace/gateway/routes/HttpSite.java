@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.routes;
+
+import io.tailrace.gateway.access.Access;
+import io.tailrace.gateway.admin.AdminRoutes;
+import io.tailrace.gateway.http.Answers;
+import io.tailrace.gateway.http.OriginPolicy;
+import io.tailrace.gateway.http.Refusals;
+import io.tailrace.gateway.login.Login;
+import io.tailrace.gateway.login.LoginResource;
+import io.tailrace.gateway.login.TokensResource;
+import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.websocket.Handshakes;
+import io.tailrace.gateway.websocket.SubProtocol;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpVersion;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import io.vertx.ext.web.handler.CorsHandler;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Serves plain HTTP on one event loop: it checks access, then offers the request to each resource in turn. WebSockets go to
+ * {@link Handshakes} instead.
+ *
+ * <pre>
+ *  /healthz /readyz                {@link HealthResource}, without a login
+ *  /client.js /client.d.ts         {@link Assets}, for pages of any origin
+ *  /login /logout                  {@link LoginResource}, where browsers log in elsewhere
+ *  /v1/topics                      {@link TopicsResource}
+ *  /v1/topics/:topic/records       {@link RecordsResource}: server-sent events, and POST
+ *  /v1/topics/:topic/search        {@link SearchResource}
+ *  /v1/topics/:topic/value         {@link ValueResource}
+ *  /v1/topics/:topic/presence      {@link PresenceResource}
+ *  /v1/tokens                      {@link TokensResource}
+ *  /rest/api/producerMsg           {@link RecordsResource}, in development only
+ *  /v1/admin/...                   {@link AdminResource}; not for bearers of tokens
+ *  /metrics                        {@link MetricsResource}
+ *  / /console/...                  {@link Assets}
+ * </pre>
+ */
+public final class HttpSite {
+
+    /** The site's access rules and optional routes. */
+    public record Rules(Access access, OriginPolicy origins, Optional<String> developmentTopic) {}
+
+    private HttpSite() {}
+
+    public static Router router(Vertx vertx, Shared shared, Rules rules, Served served) {
+        Router router = Router.router(vertx);
+        Refusals.mount(router);
+        router.route().handler(HttpSite::setUp);
+        new HealthResource(shared, served.troubles()).mount(router);
+        served.assets().mountForPages(router);
+        SubProtocol.paths().forEach(path -> router.route(path).handler(HttpSite::needsUpgrade));
+        router.route().handler(ctx -> pass(ctx, rules.origins().refusal(ctx.request())));
+        mountCors(router, rules.origins());
+        for (String path : List.of(AdminRoutes.PREFIX + "*", MetricsResource.PATH)) {
+            router.route(path).handler(ctx -> pass(ctx, rules.origins().refusalToAdminister(ctx.request())));
+        }
+        Optional<LoginResource> login =
+                rules.access().loginService().map(service -> new LoginResource(rules.access(), service));
+        login.ifPresent(it -> it.mount(router));
+        router.route().handler(new Login(shared.reception(), login));
+        new TopicsResource(shared).mount(router);
+        new RecordsResource(shared).mount(router, rules.developmentTopic());
+        new SearchResource(shared).mount(router);
+        new ValueResource(shared).mount(router);
+        new PresenceResource(shared).mount(router);
+        new TokensResource(rules.access(), shared.loop().users().revocations()).mount(router);
+        router.route("/v1/admin/*").handler(HttpSite::withoutToken);
+        new AdminResource(shared, served.admin()).mount(router);
+        new MetricsResource(shared, served.scrape()).mount(router);
+        served.assets().mount(router);
+        return router;
+    }
+
+    private static void setUp(RoutingContext ctx) {
+        ctx.response().putHeader("x-content-type-options", "nosniff");
+        ctx.next();
+    }
+
+    private static void pass(RoutingContext ctx, Optional<String> refusal) {
+        if (refusal.isPresent()) {
+            Answers.refuse(ctx, refusal.get());
+        } else {
+            ctx.next();
+        }
+    }
+
+    /**
+     * Explains a WebSocket request that lost its upgrade headers, as behind nginx's defaults. It runs first, as other handlers would report a
+     * misleading cause.
+     */
+    private static void needsUpgrade(RoutingContext ctx) {
+        if (ctx.request().version() != HttpVersion.HTTP_2) {
+            ctx.response()
+                    .putHeader(HttpHeaders.UPGRADE, HttpHeaders.WEBSOCKET)
+                    .putHeader(HttpHeaders.CONNECTION, HttpHeaders.UPGRADE);
+        }
+        Refusals.say(ctx, 426, "upgrade-required", Handshakes.NEEDS_UPGRADE);
+    }
+
+    /**
+     * Rejects a request that uses a gateway token. Tokens are meant only for records, and an admin request would run
+     * with the user's full permissions.
+     */
+    private static void withoutToken(RoutingContext ctx) {
+        if (Login.visitor(ctx).token().isPresent()) {
+            Answers.refuse(ctx, "a token is for records; log in with a name and a password for this");
+        } else {
+            ctx.next();
+        }
+    }
+
+    /** Adds the CORS headers that let pages of allowed origins read responses. */
+    private static void mountCors(Router router, OriginPolicy origins) {
+        if (origins.patterns().isEmpty()) {
+            return;
+        }
+        CorsHandler cors = CorsHandler.create()
+                .addOriginsWithRegex(origins.patterns())
+                .allowedMethods(Set.of(HttpMethod.GET, HttpMethod.POST, HttpMethod.PATCH, HttpMethod.DELETE))
+                .allowedHeaders(Set.of(
+                        HttpHeaders.AUTHORIZATION.toString(), HttpHeaders.CONTENT_TYPE.toString(), "last-event-id"));
+        router.route().handler(ctx -> {
+            if (OriginPolicy.isForeign(ctx.request())) {
+                cors.handle(ctx);
+            } else {
+                ctx.next();
+            }
+        });
+    }
+}

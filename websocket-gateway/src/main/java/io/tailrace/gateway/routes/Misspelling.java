@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.routes;
+
+import io.tailrace.protocol.text.EditDistance;
+import java.util.Collection;
+import java.util.Optional;
+
+/** Finds the known name that an unknown one probably stands for. */
+final class Misspelling {
+
+    /** One wrong letter is allowed for each four of the known name. */
+    private static final int LETTERS_PER_MISTAKE = 4;
+
+    private Misspelling() {}
+
+    static Optional<String> of(String name, Collection<String> known) {
+        return known.stream()
+                .sorted()
+                .filter(it -> Math.abs(it.length() - name.length()) <= it.length() / LETTERS_PER_MISTAKE)
+                .filter(it -> EditDistance.between(name, it) <= it.length() / LETTERS_PER_MISTAKE)
+                .findFirst();
+    }
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.routes;
+
+import io.tailrace.gateway.http.Answers;
+import io.tailrace.gateway.http.LargeAnswer;
+import io.tailrace.gateway.login.Login;
+import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.presence.MemberList;
+import io.tailrace.gateway.presence.Room;
+import io.tailrace.gateway.websocket.SocketPresence;
+import io.tailrace.gateway.wire.ServerFrames;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+
+/** {@code /v1/topics/:topic/presence}: the subscribers that are present, at any node; with {@code key}, those of this key. */
+record PresenceResource(Shared shared) {
+
+    /** The heap for a full list in which every member has the maximum of data. */
+    private static final long HEAP_BYTES = 2 << 20;
+
+    void mount(Router router) {
+        Answers.get(router, "/v1/topics/:topic/presence").handler(this::get);
+    }
+
+    private void get(RoutingContext ctx) {
+        String key = ctx.queryParams().get("key");
+        SocketPresence.Found found = SocketPresence.find(
+                shared,
+                ctx.pathParam("topic"),
+                key == null ? null : ByteBuffer.wrap(key.getBytes(StandardCharsets.UTF_8)),
+                Login.visitor(ctx));
+        Room room = found.room();
+        if (room == null) {
+            Answers.error(ctx.response(), found.error(), found.text());
+            return;
+        }
+        LargeAnswer.send(ctx, HEAP_BYTES, LargeAnswer.JSON, () -> shared.presence()
+                .list(room, MemberList.LISTED)
+                .map(PresenceResource::json));
+    }
+
+    private static Buffer json(MemberList list) {
+        JsonArray members =
+                new JsonArray(list.members().stream().map(ServerFrames::member).toList());
+        return new JsonObject().put("members", members).put("more", list.more()).toBuffer();
+    }
+}

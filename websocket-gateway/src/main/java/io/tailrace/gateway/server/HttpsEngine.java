@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.server;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.ssl.ApplicationProtocolNegotiator;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
+import io.vertx.core.net.JdkSSLEngineOptions;
+import io.vertx.core.spi.tls.SslContextFactory;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSessionContext;
+import javax.net.ssl.TrustManagerFactory;
+
+/**
+ * The JVM's TLS engine for an HTTP port, extended to respond to clients that send plain HTTP. These are recognized by
+ * their first byte, a letter, which never starts a TLS record. All other input passes unchanged.
+ */
+final class HttpsEngine extends JdkSSLEngineOptions {
+
+    @Override
+    public SslContextFactory sslContextFactory() {
+        return new Factory(super.sslContextFactory());
+    }
+
+    /**
+     * Wraps Vert.x's factory. Each setter is overridden to return this wrapper, because the real setters return the
+     * unwrapped factory.
+     */
+    private record Factory(SslContextFactory real) implements SslContextFactory {
+
+        @Override
+        public SslContextFactory useAlpn(boolean useAlpn) {
+            real.useAlpn(useAlpn);
+            return this;
+        }
+
+        @Override
+        public SslContextFactory forServer(ClientAuth clientAuth) {
+            real.forServer(clientAuth);
+            return this;
+        }
+
+        @Override
+        public SslContextFactory enabledProtocols(Set<String> protocols) {
+            real.enabledProtocols(protocols);
+            return this;
+        }
+
+        @Override
+        public SslContextFactory keyMananagerFactory(KeyManagerFactory keys) {
+            real.keyMananagerFactory(keys);
+            return this;
+        }
+
+        @Override
+        public SslContextFactory trustManagerFactory(TrustManagerFactory trusted) {
+            real.trustManagerFactory(trusted);
+            return this;
+        }
+
+        @Override
+        public SslContextFactory enabledCipherSuites(Set<String> suites) {
+            real.enabledCipherSuites(suites);
+            return this;
+        }
+
+        @Override
+        public SslContextFactory applicationProtocols(List<String> protocols) {
+            real.applicationProtocols(protocols);
+            return this;
+        }
+
+        @Override
+        public SslContext create() throws SSLException {
+            return new Contexts(real.create());
+        }
+    }
+
+    /** An SSL context whose handlers check the first byte for plain HTTP. */
+    private static final class Contexts extends SslContext {
+
+        private final SslContext real;
+
+        Contexts(SslContext real) {
+            this.real = real;
+        }
+
+        @Override
+        public boolean isClient() {
+            return real.isClient();
+        }
+
+        @Override
+        public List<String> cipherSuites() {
+            return real.cipherSuites();
+        }
+
+        @Override
+        @SuppressWarnings("deprecation") // Netty has no replacement
+        public ApplicationProtocolNegotiator applicationProtocolNegotiator() {
+            return real.applicationProtocolNegotiator();
+        }
+
+        @Override
+        public SSLEngine newEngine(ByteBufAllocator allocator) {
+            return real.newEngine(allocator);
+        }
+
+        @Override
+        public SSLEngine newEngine(ByteBufAllocator allocator, String peerHost, int peerPort) {
+            return real.newEngine(allocator, peerHost, peerPort);
+        }
+
+        @Override
+        public SSLSessionContext sessionContext() {
+            return real.sessionContext();
+        }
+
+        @Override
+        protected SslHandler newHandler(ByteBufAllocator allocator, boolean startTls, Executor tasks) {
+            return new Handler(newEngine(allocator), startTls, tasks);
+        }
+
+        @Override
+        protected SslHandler newHandler(
+                ByteBufAllocator allocator, String peerHost, int peerPort, boolean startTls, Executor tasks) {
+            return new Handler(newEngine(allocator, peerHost, peerPort), startTls, tasks);
+        }
+    }
+
+    /** The handler of one connection. */
+    private static final class Handler extends SslHandler {
+
+        private boolean isTls;
+
+        Handler(SSLEngine engine, boolean startTls, Executor tasks) {
+            super(engine, startTls, tasks);
+        }
+
+        @Override
+        protected void decode(ChannelHandlerContext channel, ByteBuf in, List<Object> out) throws SSLException {
+            if (!isTls && in.isReadable()) {
+                if (Character.isLetter(in.getByte(in.readerIndex()))) {
+                    PlainHttp.answer(channel, in);
+                    return;
+                }
+                isTls = true;
+            }
+            super.decode(channel, in, out);
+        }
+    }
+}

@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.server;
+
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.gateway.KafkaSockets;
+import io.tailrace.gateway.access.Access;
+import io.tailrace.gateway.decoding.RegistryLag;
+import io.tailrace.gateway.frames.Departures;
+import io.tailrace.gateway.http.OriginPolicy;
+import io.tailrace.gateway.login.Reception;
+import io.tailrace.gateway.loop.History;
+import io.tailrace.gateway.loop.Pulse;
+import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.TopicFinder;
+import io.tailrace.gateway.presence.Presence;
+import io.tailrace.gateway.routes.HttpSite;
+import io.tailrace.gateway.routes.RegistrySite;
+import io.tailrace.gateway.routes.Served;
+import io.tailrace.gateway.session.Admission;
+import io.tailrace.gateway.session.Limits;
+import io.tailrace.gateway.websocket.Handshakes;
+import io.tailrace.gateway.websocket.SubProtocol;
+import io.tailrace.gateway.wire.Inflate;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.http.impl.HttpServerConnection;
+import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.net.ServerSSLOptions;
+import io.vertx.ext.web.Router;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The HTTP server of one event loop, with its routes and connections. */
+public final class Listener {
+
+    /** Maximum long-lived connections per event loop. Further clients must retry later. */
+    private static final int MAX_CONNECTIONS = 50_000;
+
+    private static final int MAX_HEADER_BYTES = 16 * 1024;
+
+    /** The header size limit for HTTP/2, which adds 32 bytes for each header to the size (RFC 9113, section 6.5.2). */
+    private static final int MAX_HTTP2_HEADER_BYTES = MAX_HEADER_BYTES + 64 * 32;
+
+    /**
+     * The minimum time over which clients' reconnects are spread when the node stops. A restart takes about this long,
+     * so much earlier reconnects would fail.
+     */
+    private static final long LEAST_SPREAD_MS = 2_000;
+
+    private final HttpServer server;
+    private final Supplier<HttpServer> registryServers;
+    private volatile @Nullable HttpServer registryServer;
+    private final KafkaSockets.Loop kafka;
+    private final Admission admission;
+    private final Limits limits = Limits.defaults();
+    private final Pulse pulse;
+
+    /**
+     * The listener's settings.
+     *
+     * @param allowedOrigins other origins that may connect
+     * @param handshakes how fast WebSockets are opened
+     * @param compresses whether records are compressed for clients that offer it
+     * @param developmentTopic see {@code GatewayConfig}
+     * @param tls the port's TLS settings, if any
+     */
+    public record Rules(
+            int nodeId,
+            List<String> allowedOrigins,
+            Admission.Terms handshakes,
+            boolean compresses,
+            Optional<String> developmentTopic,
+            Optional<ServerSSLOptions> tls,
+            Access access) {}
+
+    /** Call it on the context that will serve the connections. */
+    public Listener(Vertx vertx, String host, Rules rules, MetadataView metadata, Served served) {
+        this.server = vertx.createHttpServer(options(rules.tls()));
+        server.connectionHandler(connection -> {
+            if (connection instanceof HttpServerConnection known) {
+                AcceptPacer.install(known.channelHandlerContext().channel());
+            }
+            served.newcomers().handle(connection);
+        });
+        this.kafka = served.kafka();
+        this.admission = new Admission(rules.handshakes(), System.nanoTime());
+        this.pulse = new Pulse(vertx, MAX_CONNECTIONS, limits.pingMs());
+        ContextInternal context = ((ContextInternal) vertx.getOrCreateContext()).unwrap();
+        Shared shared = new Shared(
+                rules.nodeId(),
+                context,
+                served.loop(),
+                new TopicFinder(metadata),
+                limits,
+                pulse,
+                new Departures(context.nettyEventLoop()),
+                served.sessions(),
+                new Reception(rules.access(), served.loop().users()),
+                Presence.of(vertx, rules.nodeId(), metadata),
+                new RegistryLag(served.registry()),
+                new History(context, served.loop()),
+                rules.compresses() ? new Inflate() : null);
+        served.loop().users().revocations().onChange(() -> context.runOnContext(here -> pulse.recheck()));
+        HttpSite.Rules whom = new HttpSite.Rules(
+                rules.access(), new OriginPolicy(host, rules.allowedOrigins()), rules.developmentTopic());
+        Handshakes handshakes = new Handshakes(vertx, shared, admission, whom.origins(), served.kafka());
+        Router router = HttpSite.router(vertx, shared, whom, served);
+        RegistrySite registry = new RegistrySite(vertx, shared.reception(), whom, served.registry());
+        this.registryServers = () -> vertx.createHttpServer(options(rules.tls()))
+                .connectionHandler(served.newcomers())
+                .requestHandler(registry::handle);
+        server.requestHandler(request -> {
+            if (Handshakes.isOne(request)) {
+                handshakes.onRequest(request);
+            } else if (RegistrySite.isFor(request)) {
+                registry.handle(request);
+            } else {
+                router.handle(request);
+            }
+        });
+    }
+
+    /** Vert.x's compression is off, as it would need a dictionary and separate work for each connection. */
+    private HttpServerOptions options(Optional<ServerSSLOptions> tls) {
+        HttpServerOptions options = new HttpServerOptions()
+                .setPerMessageWebSocketCompressionSupported(false)
+                .setPerFrameWebSocketCompressionSupported(false)
+                .setCompressionSupported(false)
+                .setMaxWebSocketFrameSize(limits.frameBytes())
+                .setMaxWebSocketMessageSize(limits.frameBytes())
+                .setMaxHeaderSize(MAX_HEADER_BYTES)
+                .setHttp2ClearTextEnabled(false) // no browser supports HTTP/2 without TLS
+                .setTcpNoDelay(true)
+                .setReuseAddress(true);
+        SubProtocol.names().forEach(options::addWebSocketSubProtocol);
+        tls.ifPresent(how -> encrypt(options, how));
+        return options;
+    }
+
+    /** Enables TLS. Browsers then use HTTP/2, but still open WebSockets over HTTP/1.1. */
+    private static void encrypt(HttpServerOptions options, ServerSSLOptions tls) {
+        options.getInitialSettings().setMaxHeaderListSize(MAX_HTTP2_HEADER_BYTES);
+        options.setSsl(true)
+                .setUseAlpn(true)
+                .setSslEngineOptions(new HttpsEngine())
+                .setKeyCertOptions(tls.getKeyCertOptions())
+                .setClientAuth(tls.getClientAuth())
+                .setEnabledSecureTransportProtocols(tls.getEnabledSecureTransportProtocols());
+        if (tls.getTrustOptions() != null) {
+            options.setTrustOptions(tls.getTrustOptions());
+        }
+        tls.getEnabledCipherSuites().forEach(options::addEnabledCipherSuite);
+    }
+
+    /** Uses these TLS settings for new connections. */
+    public Future<Boolean> renew(ServerSSLOptions tls) {
+        HttpServer second = registryServer;
+        return server.updateSSLOptions(tls, true)
+                .compose(done -> second == null ? Future.succeededFuture(done) : second.updateSSLOptions(tls, true));
+    }
+
+    /** @return the port in use */
+    public Future<Integer> listen(int port, String host) {
+        return server.listen(port, host).map(HttpServer::actualPort);
+    }
+
+    /** Serves the schema registry on a port of its own too, unless that is 0. */
+    public Future<?> listenForRegistry(int port, String host) {
+        if (port == 0) {
+            return Future.succeededFuture();
+        }
+        HttpServer second = registryServers.get();
+        registryServer = second;
+        return second.listen(port, host);
+    }
+
+    /** Asks all clients to reconnect, and closes the server. */
+    public Future<Void> close() {
+        pulse.drain(Math.max(LEAST_SPREAD_MS, admission.spreadMs(pulse.size())));
+        HttpServer second = registryServer;
+        return kafka.drain()
+                .eventually(server::close)
+                .eventually(() -> second == null ? Future.succeededFuture() : second.close());
+    }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.websocket;
+
+import io.tailrace.cluster.metadata.BrokerImage;
+import io.tailrace.cluster.metadata.BrokerImage.Endpoint;
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.gateway.http.OriginPolicy;
+import io.vertx.core.net.HostAndPort;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The addresses of the other nodes, which a client tries when this node is down.
+ *
+ * <p>Only a client that connected to this node's advertised address gets them. Behind a proxy they would be unreachable, and the proxy chooses
+ * the node.
+ */
+record OtherNodes(int nodeId, MetadataView metadata) {
+
+    /** The name under which nodes register their HTTP port. */
+    private static final String LISTENER = "WEBSOCKET";
+
+    /** @param dialled the address that the client used for this node; null if it named none */
+    List<String> seenFrom(@Nullable HostAndPort dialled) {
+        Optional<Endpoint> here =
+                Optional.ofNullable(metadata.image().brokers().get(nodeId)).flatMap(OtherNodes::endpoint);
+        if (dialled == null || here.filter(it -> isAt(it, dialled)).isEmpty()) {
+            return List.of();
+        }
+        return metadata.image().brokers().values().stream()
+                .filter(node -> node.id() != nodeId && !node.fenced())
+                .flatMap(node -> endpoint(node).stream())
+                .map(there -> address(there, dialled))
+                .toList();
+    }
+
+    private static Optional<Endpoint> endpoint(BrokerImage node) {
+        return node.endpoints().stream()
+                .filter(it -> it.listener().equals(LISTENER)
+                        && it.port() > 0
+                        && !it.host().isEmpty())
+                .findFirst();
+    }
+
+    private static boolean isAt(Endpoint here, HostAndPort dialled) {
+        int port = dialled.port() > 0 ? dialled.port() : encrypts(here) ? 443 : 80;
+        return port == here.port()
+                && (here.host().equalsIgnoreCase(dialled.host())
+                        || OriginPolicy.isLoopback(here.host()) && OriginPolicy.isLoopback(dialled.host()));
+    }
+
+    /**
+     * Returns another node's address. If that node advertises a loopback host, it uses the host name that the client
+     * dialled, because the browser's login is tied to that name.
+     */
+    private static String address(Endpoint there, HostAndPort dialled) {
+        String host = OriginPolicy.isLoopback(there.host()) ? dialled.host() : there.host();
+        String literal = host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host;
+        return (encrypts(there) ? "wss://" : "ws://") + literal + ":" + there.port() + SubProtocol.JSON.path();
+    }
+
+    private static boolean encrypts(Endpoint endpoint) {
+        return endpoint.securityProtocol().endsWith("SSL");
+    }
+}

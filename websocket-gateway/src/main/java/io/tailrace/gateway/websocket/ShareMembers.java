@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.websocket;
+
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.decoding.TopicSchemas;
+import io.tailrace.gateway.frames.SocketWriter;
+import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.TopicFinder;
+import io.tailrace.gateway.session.ClientFrame;
+import io.tailrace.gateway.session.Credit;
+import io.tailrace.gateway.session.ErrorCode;
+import io.tailrace.gateway.session.ServerFrame;
+import io.tailrace.gateway.share.ShareSubscription;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The members of share groups on one WebSocket. */
+final class ShareMembers {
+
+    private final Shared shared;
+    private final SocketWriter writer;
+    private final Consumer<ServerFrame> answer;
+    private final Map<Long, ShareSubscription> members = new HashMap<>(2);
+
+    /** @param answer sends frames that need no credit */
+    ShareMembers(Shared shared, SocketWriter writer, Consumer<ServerFrame> answer) {
+        this.shared = shared;
+        this.writer = writer;
+        this.answer = answer;
+    }
+
+    int count() {
+        return members.size();
+    }
+
+    boolean has(long id) {
+        return members.containsKey(id);
+    }
+
+    void join(ClientFrame.Share frame, Visitor visitor) {
+        TopicFinder.Found found = shared.topics().find(frame.topic(), visitor, AclOperation.READ);
+        if (found.topic() == null) {
+            answer.accept(new ServerFrame.Failed(
+                    OptionalLong.of(frame.id()), OptionalLong.empty(), found.error(), found.text(frame.topic())));
+            return;
+        }
+        if (visitor.isLimitedToKeys()) {
+            refuse(frame.id());
+            return;
+        }
+        ShareSubscription.Wish wish = new ShareSubscription.Wish(
+                visitor,
+                frame.group(),
+                frame.topic(),
+                () -> topic(frame.topic(), visitor),
+                TopicSchemas.shared(shared.registry(), found.topic(), visitor));
+        ShareSubscription member = new ShareSubscription(
+                shared.loop().vertx(),
+                shared.loop().apis(),
+                wish,
+                new Credit(frame.records(), frame.bytes()),
+                new Outlet(frame.id()));
+        members.put(frame.id(), member);
+        member.start();
+    }
+
+    private void refuse(long id) {
+        answer.accept(new ServerFrame.Failed(
+                OptionalLong.of(id),
+                OptionalLong.empty(),
+                ErrorCode.NOT_AUTHORIZED,
+                "the token opens some keys only, and members of a group get records of all keys"));
+    }
+
+    /** After a token change, ends all memberships if the new token is restricted to some keys. */
+    void recheck(Visitor visitor) {
+        if (visitor.isLimitedToKeys()) {
+            for (long id : List.copyOf(members.keySet())) {
+                leave(id);
+                refuse(id);
+            }
+        }
+    }
+
+    private Optional<TopicImage> topic(String name, Visitor visitor) {
+        return Optional.ofNullable(
+                shared.topics().find(name, visitor, AclOperation.READ).topic());
+    }
+
+    void addCredit(ClientFrame.AddCredit frame) {
+        ShareSubscription member = members.get(frame.id());
+        if (member != null) {
+            member.addCredit(frame.records(), frame.bytes());
+        }
+    }
+
+    void answer(ClientFrame.Answer frame) {
+        ShareSubscription member = members.get(frame.id());
+        if (member == null) {
+            answer.accept(ServerFrame.Failed.ofRecord(
+                    frame.seq(), ErrorCode.UNKNOWN_SUBSCRIPTION, "no member of a share group has id " + frame.id()));
+            return;
+        }
+        member.answer(frame.partition(), frame.offsets(), frame.as())
+                .onSuccess(written -> answer.accept(new ServerFrame.Answered(frame.id(), frame.seq())))
+                .onFailure(failure -> {
+                    Errors error = Errors.forException(failure);
+                    answer.accept(ServerFrame.Failed.ofRecord(
+                            frame.seq(),
+                            error == Errors.INVALID_RECORD_STATE ? ErrorCode.NOT_ASSIGNED : ErrorCode.of(error),
+                            String.valueOf(failure.getMessage())));
+                });
+    }
+
+    void drained() {
+        members.values().forEach(ShareSubscription::goOn);
+    }
+
+    void leave(long id) {
+        ShareSubscription member = members.remove(id);
+        if (member != null) {
+            member.close();
+        }
+    }
+
+    void close() {
+        List.copyOf(members.keySet()).forEach(this::leave);
+    }
+
+    private final class Outlet implements ShareSubscription.Outlet {
+
+        private final long id;
+
+        Outlet(long id) {
+            this.id = id;
+        }
+
+        @Override
+        public void opened() {
+            writer.send(new ServerFrame.Subscribed(id, Map.of()));
+        }
+
+        @Override
+        public void deliver(int partition, int lockMs, String records, long bytes) {
+            writer.send(new ServerFrame.SharedRecords(id, partition, lockMs, records, bytes));
+        }
+
+        @Override
+        public void refused(ErrorCode code, String text) {
+            members.remove(id);
+            writer.send(new ServerFrame.Failed(OptionalLong.of(id), OptionalLong.empty(), code, text));
+        }
+
+        @Override
+        public boolean isFull() {
+            return writer.isFull();
+        }
+    }
+}

@@ -1,0 +1,283 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.websocket;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.frames.SocketWriter;
+import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.TopicFinder;
+import io.tailrace.gateway.presence.Member;
+import io.tailrace.gateway.presence.MemberList;
+import io.tailrace.gateway.presence.Room;
+import io.tailrace.gateway.presence.Signals;
+import io.tailrace.gateway.session.ClientFrame;
+import io.tailrace.gateway.session.ErrorCode;
+import io.tailrace.gateway.session.Filter;
+import io.tailrace.gateway.session.KeyScope;
+import io.tailrace.gateway.session.ServerFrame;
+import io.vertx.core.json.JsonObject;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/** The presence state of one WebSocket: its own members, and the rooms that it watches. */
+public final class SocketPresence {
+
+    /** The length of a member id, which is enough to be unique in a cluster. */
+    private static final int ID_BYTES = 12;
+
+    public static final String FULL = "too many subscribers are present; subscribe without presence";
+
+    private final Shared shared;
+    private final SocketWriter writer;
+    private final Consumer<ServerFrame> answer;
+
+    /** This socket's entries in presence lists, by subscription id. */
+    private final Map<Long, Member> members = new HashMap<>(2);
+
+    private final Map<Long, Watch> watches = new HashMap<>(2);
+
+    private final String secret;
+
+    /**
+     * @param answer sends frames that need no credit
+     * @param session identifies the client on other nodes; empty for none
+     */
+    SocketPresence(Shared shared, SocketWriter writer, Consumer<ServerFrame> answer, String session) {
+        this.secret = session.isEmpty() ? UUID.randomUUID().toString() : session;
+        this.shared = shared;
+        this.writer = writer;
+        this.answer = answer;
+    }
+
+    /**
+     * Adds a subscription to the presence list.
+     *
+     * @param filter the subscription's filter
+     * @param data the page's JSON object; fields of the token override those of the same name
+     * @return the member's id
+     */
+    String appear(long subscription, TopicImage topic, Filter filter, String data, Visitor visitor) {
+        Member member = member(secret, topic, filter, data, visitor);
+        members.put(subscription, member);
+        shared.presence().enter(member);
+        return member.id();
+    }
+
+    /**
+     * @param secret the value from which the member's id is derived. Only the client and this server know it, so others
+     *     cannot derive the same id
+     */
+    public static Member member(String secret, TopicImage topic, Filter filter, String data, Visitor visitor) {
+        Room room = new Room(topic.id(), filter.key());
+        return new Member(
+                id(secret, room, visitor),
+                room,
+                visitor.user(),
+                visitor.name(),
+                shown(data, visitor),
+                System.currentTimeMillis());
+    }
+
+    private static String shown(String data, Visitor visitor) {
+        JsonObject shown = new JsonObject(data);
+        visitor.token().ifPresent(token -> shown.mergeIn(new JsonObject(token.data())));
+        return shown.encode();
+    }
+
+    /** Replaces a member's data. An unknown id is ignored, as the server may just have ended the subscription. */
+    void update(ClientFrame.Update frame, Visitor visitor) {
+        Member old = members.get(frame.id());
+        if (old != null) {
+            shared.presence()
+                    .update(new Member(
+                            old.id(), old.room(), old.user(), old.name(), shown(frame.data(), visitor), old.sinceMs()));
+        }
+    }
+
+    /** Sends a signal to a room, if the client may write a record with the signal's key. */
+    void signal(ClientFrame.Signal frame, Visitor visitor) {
+        TopicFinder.Found found = shared.topics().find(frame.topic(), visitor, AclOperation.WRITE);
+        TopicImage topic = found.topic();
+        String refusal = visitor.refusalToWrite(frame.key() == null ? null : Utils.toArray(frame.key()), frame.topic());
+        if (topic == null || refusal != null) {
+            ErrorCode code = refusal == null ? found.error() : ErrorCode.NOT_AUTHORIZED;
+            String text = "a signal was dropped: " + (refusal == null ? found.text(frame.topic()) : refusal);
+            answer.accept(new ServerFrame.Failed(OptionalLong.empty(), OptionalLong.empty(), code, text));
+            return;
+        }
+        shared.loop()
+                .users()
+                .signals()
+                .send(new Signals.Signal(new Room(topic.id(), frame.key()), visitor.user(), frame.data()), this);
+    }
+
+    private static String id(String secret, Room room, Visitor visitor) {
+        try {
+            MessageDigest digest = MessageDigest.getInstance("SHA-256");
+            digest.update((visitor.identity() + "\n" + secret + "\n" + room.topicId() + "\n").getBytes(UTF_8));
+            if (room.key() != null) {
+                digest.update(room.key().duplicate());
+            }
+            return Base64.getUrlEncoder().withoutPadding().encodeToString(Arrays.copyOf(digest.digest(), ID_BYTES));
+        } catch (NoSuchAlgorithmException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+    }
+
+    /** Removes a subscription's entry from the presence list, after the subscription has ended. */
+    void vanish(long subscription) {
+        Member member = members.remove(subscription);
+        if (member != null) {
+            shared.presence().leave(member.id(), true);
+        }
+    }
+
+    int watched() {
+        return watches.size();
+    }
+
+    boolean watches(long id) {
+        return watches.containsKey(id);
+    }
+
+    void watch(ClientFrame.Watch frame, Visitor visitor) {
+        Found found = find(shared, frame.topic(), frame.key(), visitor);
+        Room room = found.room();
+        if (room == null) {
+            refuse(frame.id(), found.error(), found.text());
+            return;
+        }
+        Watch watch = new Watch(frame, room);
+        watches.put(frame.id(), watch);
+        shared.presence().watch(room, shared.context(), watch);
+        if (frame.signals()) {
+            shared.loop().users().signals().listen(room, watch.listener);
+        }
+    }
+
+    /** A room, or the reason why the client may not see it. */
+    public record Found(@Nullable Room room, ErrorCode error, String text) {}
+
+    /** Returns the presence room of a topic or key, if the client may read its records. */
+    public static Found find(Shared shared, String name, @Nullable ByteBuffer key, Visitor visitor) {
+        TopicFinder.Found found = shared.topics().find(name, visitor, AclOperation.READ);
+        TopicImage topic = found.topic();
+        KeyScope keys = visitor.keys(name);
+        if (topic == null) {
+            return new Found(null, found.error(), found.text(name));
+        }
+        ByteBuffer wanted = key == null && keys != null ? keys.single() : key;
+        if (keys != null && !keys.contains(wanted)) {
+            return new Found(
+                    null,
+                    ErrorCode.NOT_AUTHORIZED,
+                    wanted == null
+                            ? "the token opens some keys of " + name + " only: name the key"
+                            : "the token does not open this key");
+        }
+        return new Found(new Room(topic.id(), wanted), ErrorCode.INTERNAL, "");
+    }
+
+    private void refuse(long id, ErrorCode code, String text) {
+        answer.accept(new ServerFrame.Failed(OptionalLong.of(id), OptionalLong.empty(), code, text));
+    }
+
+    void unwatch(long id) {
+        Watch watch = watches.remove(id);
+        if (watch != null) {
+            shared.presence().unwatch(watch.room, shared.context(), watch);
+            shared.loop().users().signals().remove(watch.room, watch.listener);
+        }
+    }
+
+    /** After a token change, ends the watches that the new token does not allow. */
+    void recheck(Visitor visitor) {
+        for (Watch watch : List.copyOf(watches.values())) {
+            Found found = find(shared, watch.frame.topic(), watch.frame.key(), visitor);
+            if (!watch.room.equals(found.room())) {
+                unwatch(watch.frame.id());
+                refuse(
+                        watch.frame.id(),
+                        ErrorCode.NOT_AUTHORIZED,
+                        "the new token does not open this; watch again what it opens");
+            }
+        }
+    }
+
+    /** The socket takes bytes again. */
+    void drained() {
+        watches.values().forEach(Watch::tell);
+    }
+
+    /** @param forGood whether the client has announced that it will not reconnect */
+    void close(boolean forGood) {
+        members.values().forEach(member -> shared.presence().leave(member.id(), forGood));
+        members.clear();
+        List.copyOf(watches.keySet()).forEach(this::unwatch);
+    }
+
+    /**
+     * A client's watch of a presence list. It sends the difference between the list that the client has and the newest
+     * one, so a slow client skips intermediate states, and nothing is queued for it.
+     */
+    private final class Watch implements Consumer<MemberList> {
+
+        private final ClientFrame.Watch frame;
+        private final Room room;
+        private @Nullable MemberList sentList;
+        private @Nullable MemberList newest;
+        private final Signals.Listener listener =
+                new Signals.Listener(shared.context(), SocketPresence.this, this::onSignal);
+
+        Watch(ClientFrame.Watch frame, Room room) {
+            this.frame = frame;
+            this.room = room;
+        }
+
+        @Override
+        public void accept(MemberList list) {
+            newest = list;
+            tell();
+        }
+
+        /** Forwards a signal to the client, or drops it if the socket is full. */
+        private void onSignal(Signals.Signal signal) {
+            if (!writer.isFull() && watches.get(frame.id()) == this) {
+                writer.send(new ServerFrame.Signalled(frame.id(), signal));
+            }
+        }
+
+        void tell() {
+            MemberList before = sentList;
+            MemberList now = newest;
+            if (now == null || now == before || writer.isFull() || watches.get(frame.id()) != this) {
+                return;
+            }
+            sentList = now;
+            if (before == null) {
+                writer.send(new ServerFrame.Present(frame.id(), now.members(), now.more()));
+                return;
+            }
+            MemberList.Changes changes = now.since(before);
+            changes.left().forEach(member -> writer.send(new ServerFrame.Left(frame.id(), member, now.more())));
+            changes.joined().forEach(member -> writer.send(new ServerFrame.Joined(frame.id(), member, now.more())));
+            if (now.more() != before.more() && (now.more() == 0 || changes.isEmpty())) {
+                writer.send(new ServerFrame.More(frame.id(), now.more()));
+            }
+        }
+    }
+}

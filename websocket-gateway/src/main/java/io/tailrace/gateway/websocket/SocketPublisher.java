@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.websocket;
+
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.decoding.RecordEncoder;
+import io.tailrace.gateway.decoding.RecordEncoder.EncodingException;
+import io.tailrace.gateway.decoding.TopicSchemas;
+import io.tailrace.gateway.log.Publisher;
+import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.TopicFinder;
+import io.tailrace.gateway.session.ClientFrame;
+import io.tailrace.gateway.session.ErrorCode;
+import io.tailrace.gateway.session.NewRecord;
+import io.tailrace.gateway.session.PublishEvent;
+import io.tailrace.gateway.session.PublishEvent.Lane;
+import io.tailrace.gateway.session.PublishWindow;
+import io.tailrace.gateway.session.ServerFrame;
+import io.vertx.core.Future;
+import java.util.List;
+import org.apache.kafka.common.internals.Topic;
+import org.jspecify.annotations.Nullable;
+
+/** Checks and writes the records that one WebSocket publishes. */
+final class SocketPublisher {
+
+    private final Shared shared;
+    private final WebSocketSession socket;
+    private final @Nullable PublishHost publishing;
+    private final PublishWindow window;
+
+    /** @param publishing runs the client's publish session; null if it named none */
+    SocketPublisher(Shared shared, WebSocketSession socket, @Nullable PublishHost publishing) {
+        this.shared = shared;
+        this.socket = socket;
+        this.publishing = publishing;
+        this.window = new PublishWindow(
+                shared.limits().publishRecords(), shared.limits().publishBytes());
+    }
+
+    void publish(ClientFrame.Publish frame, Visitor visitor) {
+        Future<TopicFinder.Found> found = shared.topics()
+                .findOrCreate(frame.topic(), visitor, shared.loop().apis());
+        if (found.isComplete()) {
+            publish(frame, visitor, found.result());
+        } else {
+            socket.holdUntil(found, () -> publish(frame, visitor, found.result()));
+        }
+    }
+
+    private void publish(ClientFrame.Publish frame, Visitor visitor, TopicFinder.Found found) {
+        long seq = frame.seq();
+        NewRecord record = frame.record();
+        TopicImage topic = found.topic();
+        String otherKey = visitor.refusalToWrite(record, frame.topic());
+        if (topic == null) {
+            publish(new PublishEvent.Refused(seq, found.error(), found.text(frame.topic())));
+        } else if (otherKey != null) {
+            publish(new PublishEvent.Refused(seq, ErrorCode.NOT_AUTHORIZED, otherKey));
+        } else if (record.encode() != null) {
+            Future<List<NewRecord>> encoded =
+                    new RecordEncoder(TopicSchemas.of(shared.registry(), topic, visitor)).encode(List.of(record));
+            socket.holdUntil(encoded, () -> publish(frame, visitor, found, encoded));
+        } else if (Topic.isInternal(topic.name())) {
+            publish(new PublishEvent.Refused(seq, ErrorCode.NOT_AUTHORIZED, "an internal topic"));
+        } else if (record.partition() >= topic.partitions().size()) {
+            publish(new PublishEvent.Refused(seq, ErrorCode.UNKNOWN_PARTITION, "no such partition"));
+        } else {
+            write(topic, seq, visitor.withSender(record));
+            socket.throttle();
+        }
+    }
+
+    private void write(TopicImage topic, long seq, NewRecord record) {
+        if (publishing != null) {
+            Lane lane = new Lane(topic.id(), Publisher.partition(topic, record, seq));
+            publish(new PublishEvent.Came(seq, lane, record));
+        } else if (!window.enter(record.bytes())) {
+            socket.answer(ServerFrame.Failed.ofRecord(
+                    seq, ErrorCode.PUBLISH_WINDOW, "too much is under way; wait for answers"));
+        } else {
+            publish(topic, seq, record);
+        }
+    }
+
+    private void publish(
+            ClientFrame.Publish frame, Visitor visitor, TopicFinder.Found found, Future<List<NewRecord>> encoded) {
+        if (encoded.succeeded()) {
+            publish(
+                    new ClientFrame.Publish(
+                            frame.seq(), frame.topic(), encoded.result().getFirst()),
+                    visitor,
+                    found);
+            return;
+        }
+        EncodingException why = EncodingException.of(encoded.cause());
+        if (publishing != null && why.code().retriable()) {
+            // Make the client reconnect and resend. Rejecting the record is unsafe: another node may already have
+            // written it, and the session's sequence numbers would then shift.
+            socket.drain(1_000);
+        } else {
+            publish(new PublishEvent.Refused(frame.seq(), why.code(), why.text()));
+        }
+    }
+
+    void publish(PublishEvent event) {
+        if (publishing != null) {
+            publishing.hear(event);
+        } else if (event instanceof PublishEvent.Refused it) {
+            socket.answer(ServerFrame.Failed.ofRecord(it.seq(), it.code(), it.text()));
+        }
+    }
+
+    /** Publishes a record of a client without a session. */
+    private void publish(TopicImage topic, long seq, NewRecord record) {
+        shared.loop().publisher().write(topic, List.of(record)).onSuccess(results -> {
+            window.leave(record.bytes());
+            Publisher.Result result = results.get(0);
+            ErrorCode error = result.error();
+            shared.loop().metrics().published(error == null ? 1 : 0, error == null ? 0 : 1);
+            socket.answer(
+                    error == null
+                            ? new ServerFrame.Published(seq, result.partition(), result.offset(), "")
+                            : ServerFrame.Failed.ofRecord(seq, error, result.text()));
+        });
+    }
+}

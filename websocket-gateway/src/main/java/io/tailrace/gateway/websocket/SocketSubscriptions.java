@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.websocket;
+
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.decoding.TopicSchemas;
+import io.tailrace.gateway.frames.SocketWriter;
+import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.SubscriptionStart;
+import io.tailrace.gateway.loop.TopicFinder;
+import io.tailrace.gateway.session.ClientFrame;
+import io.tailrace.gateway.session.Credit;
+import io.tailrace.gateway.session.ErrorCode;
+import io.tailrace.gateway.session.Filter;
+import io.tailrace.gateway.session.Format;
+import io.tailrace.gateway.session.Pace;
+import io.tailrace.gateway.session.ServerFrame;
+import io.tailrace.gateway.stream.GroupSubscription;
+import io.tailrace.gateway.stream.SubscriptionHost;
+import io.tailrace.gateway.wire.View;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/** The plain and consumer-group subscriptions of one WebSocket. {@link ShareMembers} has those of share groups. */
+final class SocketSubscriptions {
+
+    private final Shared shared;
+    private final SocketWriter writer;
+    private final boolean binary;
+    private final Consumer<ServerFrame> answer;
+    private final Map<Long, SubscriptionHost> hosts = new HashMap<>(2);
+    private final Map<Long, GroupSubscription> groups = new HashMap<>(2);
+    private final Supplier<SocketPresence> presence;
+
+    /** The presence state of the subscriptions that are listed; null while none is. */
+    private @Nullable SocketPresence visible;
+
+    /** The subscriptions that a token restricts; null while there are none. */
+    private @Nullable Map<Long, Limited> limited;
+
+    /** @param shown the filter as restricted by the token */
+    private record Limited(String topic, Filter wanted, Filter shown) {}
+
+    /**
+     * @param binary whether the client accepts binary messages
+     * @param answer sends frames that need no credit
+     * @param presence for subscriptions that appear in presence lists
+     */
+    SocketSubscriptions(
+            Shared shared,
+            SocketWriter writer,
+            boolean binary,
+            Consumer<ServerFrame> answer,
+            Supplier<SocketPresence> presence) {
+        this.presence = presence;
+        this.shared = shared;
+        this.writer = writer;
+        this.binary = binary;
+        this.answer = answer;
+    }
+
+    int count() {
+        return hosts.size();
+    }
+
+    boolean has(long id) {
+        return hosts.containsKey(id);
+    }
+
+    /** Opens a subscription. Its id must be free. */
+    void open(ClientFrame.Subscribe frame, Visitor visitor) {
+        long id = frame.id();
+        boolean batches = frame.format() == Format.BATCHES;
+        if (batches && !binary) {
+            refuse(id, ErrorCode.UNSUPPORTED, "batches come in binary messages: ask for tailrace.v1.bin");
+            return;
+        }
+        if (batches && !(frame.filter().isAll() && frame.pace().equals(Pace.ALL))) {
+            refuse(
+                    id,
+                    ErrorCode.UNSUPPORTED,
+                    "batches are not opened here, so there is no filter and no mode for them");
+            return;
+        }
+        TopicFinder.Found found = shared.topics().find(frame.topic(), visitor, AclOperation.READ);
+        TopicImage topic = found.topic();
+        if (topic == null) {
+            refuse(id, found.error(), found.text(frame.topic()));
+            return;
+        }
+        List<Integer> partitions = TopicFinder.partitions(topic, frame.partitions());
+        if (partitions == null) {
+            refuse(id, ErrorCode.UNKNOWN_PARTITION, topic.name() + " has no such partition");
+            return;
+        }
+        if (batches ? visitor.keys(topic.name()) != null : frame.group().isPresent() && visitor.isLimitedToKeys()) {
+            refuse(
+                    id,
+                    ErrorCode.NOT_AUTHORIZED,
+                    "the token opens some keys only, and " + (batches ? "batches hold" : "members of a group get")
+                            + " records of all keys");
+            return;
+        }
+        Filter filter = visitor.narrowed(frame.filter(), topic.name());
+        if (filter == null) {
+            refuse(id, ErrorCode.NOT_AUTHORIZED, TopicFinder.OTHER_KEYS);
+            return;
+        }
+        if (frame.presence().isPresent() && shared.presence().isFull()) {
+            refuse(id, ErrorCode.LIMIT, SocketPresence.FULL);
+            return;
+        }
+        if (visitor.token().isPresent()) {
+            limited = limited == null ? new HashMap<>(2) : limited;
+            limited.put(id, new Limited(topic.name(), frame.filter(), filter));
+        }
+        String member = frame.presence()
+                .map(data -> appear(id, topic, filter, data, visitor))
+                .orElse("");
+        TopicSchemas schemas =
+                frame.decode().orElse(!binary) ? TopicSchemas.shared(shared.registry(), topic, visitor) : null;
+        View view = batches ? View.STORED : writer.view(filter).decodedBy(schemas);
+        WebSocketOutlet outlet = new WebSocketOutlet(writer, id, topic.id(), view, member, () -> close(id));
+        SubscriptionHost host = new SubscriptionHost(
+                shared.loop(), topic, view, frame.pace(), new Credit(frame.records(), frame.bytes()), outlet);
+        hosts.put(id, host);
+        if (frame.group().isPresent()) {
+            GroupSubscription.Wish wish =
+                    new GroupSubscription.Wish(visitor, frame.group().get(), topic, frame.from());
+            GroupSubscription group = new GroupSubscription(shared.loop(), wish, host, outlet);
+            groups.put(id, group);
+            group.start();
+            return;
+        }
+        if (frame.partitions().isEmpty()) {
+            host.follow();
+        }
+        SubscriptionStart.open(shared, topic, partitions, view, frame.from(), host);
+    }
+
+    private String appear(long id, TopicImage topic, Filter filter, String data, Visitor visitor) {
+        SocketPresence here = presence.get();
+        visible = here;
+        return here.appear(id, topic, filter, data, visitor);
+    }
+
+    /** After a token change, ends the subscriptions that the new token restricts differently. */
+    void recheck(Visitor visitor) {
+        for (Map.Entry<Long, Limited> one :
+                limited == null ? List.<Map.Entry<Long, Limited>>of() : List.copyOf(limited.entrySet())) {
+            Limited it = one.getValue();
+            if (!visitor.may(AclOperation.READ, it.topic)
+                    || visitor.keys(it.topic) != null && !it.shown.equals(visitor.narrowed(it.wanted, it.topic))) {
+                close(one.getKey());
+                refuse(
+                        one.getKey(),
+                        ErrorCode.NOT_AUTHORIZED,
+                        "the new token does not open the same records; subscribe again to what it opens");
+            }
+        }
+    }
+
+    private void refuse(long id, ErrorCode code, String text) {
+        answer.accept(new ServerFrame.Failed(OptionalLong.of(id), OptionalLong.empty(), code, text));
+    }
+
+    /** Removes a subscription, as the client has unsubscribed, its topic was deleted, or its group rejected it. */
+    void close(long id) {
+        SubscriptionHost host = hosts.remove(id);
+        if (host != null) {
+            host.close();
+        }
+        if (limited != null) {
+            limited.remove(id);
+        }
+        if (visible != null) {
+            visible.vanish(id);
+        }
+        leave(id);
+    }
+
+    private void leave(long id) {
+        GroupSubscription group = groups.remove(id);
+        if (group != null) {
+            group.close();
+        }
+    }
+
+    /** Adds credit. Credit for a subscription that the server has just ended is ignored. */
+    void addCredit(ClientFrame.AddCredit frame) {
+        SubscriptionHost host = hosts.get(frame.id());
+        if (host != null) {
+            host.addCredit(frame.records(), frame.bytes());
+        }
+    }
+
+    void release(ClientFrame.Release frame) {
+        GroupSubscription group = groups.get(frame.id());
+        if (group != null) {
+            group.release(frame.partitions());
+        }
+    }
+
+    void commit(ClientFrame.Commit frame) {
+        GroupSubscription group = groups.get(frame.id());
+        if (group == null) {
+            answer.accept(ServerFrame.Failed.ofRecord(
+                    frame.seq(), ErrorCode.UNKNOWN_SUBSCRIPTION, "no member of a group has id " + frame.id()));
+            return;
+        }
+        group.commit(frame.offsets())
+                .onSuccess(durable -> answer.accept(new ServerFrame.Committed(frame.id(), frame.seq())))
+                .onFailure(failure -> {
+                    Errors error = Errors.forException(failure);
+                    answer.accept(ServerFrame.Failed.ofRecord(
+                            frame.seq(), ErrorCode.of(error), String.valueOf(failure.getMessage())));
+                });
+    }
+
+    /**
+     * Reports the positions of filtered subscriptions to the client. Group members are left out, because they resume at
+     * the group's committed offsets.
+     */
+    void reportPositions() {
+        hosts.forEach((id, host) -> {
+            if (!groups.containsKey(id)) {
+                host.reportPositions();
+            }
+        });
+    }
+
+    /** The socket takes bytes again. */
+    void drained() {
+        List.copyOf(hosts.values()).forEach(SubscriptionHost::socketDrained);
+    }
+
+    void close() {
+        List.copyOf(hosts.values()).forEach(SubscriptionHost::close);
+        hosts.clear();
+        List.copyOf(groups.keySet()).forEach(this::leave);
+    }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.websocket;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The sub-protocols of a WebSocket (RFC 6455, section 1.9) and their paths. */
+public enum SubProtocol {
+    JSON("tailrace.v1.json", "/v1/socket"),
+    BINARY("tailrace.v1.bin", "/v1/socket"),
+    KAFKA("kafka", "/kafka"),
+
+    /** The client offers none of the sub-protocols of this path. */
+    NONE("", ""),
+
+    /** The path has no WebSocket. */
+    NOWHERE("", "");
+
+    private final String text;
+    private final String path;
+
+    SubProtocol(String text, String path) {
+        this.text = text;
+        this.path = path;
+    }
+
+    public static List<String> names() {
+        return served().stream().map(it -> it.text).toList();
+    }
+
+    String path() {
+        return path;
+    }
+
+    /** Returns the paths that have WebSockets. */
+    public static Set<String> paths() {
+        return served().stream().map(it -> it.path).collect(Collectors.toSet());
+    }
+
+    private static List<SubProtocol> served() {
+        return Arrays.stream(values()).filter(it -> !it.text.isEmpty()).toList();
+    }
+
+    /**
+     * Selects the first of the client's sub-protocols that the server supports; it must belong to this path. A client that names none gets the
+     * path's own.
+     *
+     * @param wanted the header's value: names, separated by commas
+     */
+    static SubProtocol at(@Nullable String path, @Nullable String wanted) {
+        List<SubProtocol> there =
+                served().stream().filter(it -> it.path.equals(path)).toList();
+        if (there.isEmpty()) {
+            return NOWHERE;
+        }
+        if (wanted == null) {
+            return there.get(0);
+        }
+        for (String name : wanted.split(",", -1)) {
+            for (SubProtocol known : served()) {
+                if (known.text.equals(name.strip())) {
+                    return there.contains(known) ? known : NONE;
+                }
+            }
+        }
+        return NONE;
+    }
+}

@@ -1,0 +1,502 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.websocket;
+
+import io.netty.buffer.ByteBuf;
+import io.tailrace.cluster.access.GroupedPrincipal;
+import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.frames.FrameSocket;
+import io.tailrace.gateway.frames.SocketWriter;
+import io.tailrace.gateway.login.Reception;
+import io.tailrace.gateway.loop.Pulsed;
+import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.session.ClientFrame;
+import io.tailrace.gateway.session.ErrorCode;
+import io.tailrace.gateway.session.PublishEvent;
+import io.tailrace.gateway.session.PublishSession;
+import io.tailrace.gateway.session.PublishSessions;
+import io.tailrace.gateway.session.ServerFrame;
+import io.tailrace.gateway.wire.BadFrameException;
+import io.tailrace.gateway.wire.BinaryFrames;
+import io.tailrace.gateway.wire.ClientFrames;
+import io.vertx.core.Future;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One WebSocket of {@code tailrace.v1.json} or {@code tailrace.v1.bin}. It handles the client's frames and keeps its
+ * subscriptions.
+ */
+final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSession.Client {
+
+    /** A connection counts as dead after this long without any message or pong. */
+    private static final long SILENCE_MS = 60_000;
+
+    private static final long HELLO_MS = 10_000;
+    private static final long NOT_READY_MS = 1_000;
+
+    /** The close code for a missing or expired login. The client reconnects with a new token. */
+    private static final int UNAUTHENTICATED = 4401;
+
+    private final FrameSocket socket;
+    private final boolean binary;
+    private final SocketWriter writer;
+    private final Shared shared;
+
+    /** This and the following fields are null until they are needed, to keep idle connections small. */
+    private @Nullable SocketSubscriptions subscriptions;
+
+    private @Nullable ShareMembers shares;
+    private @Nullable SocketPresence presence;
+    private @Nullable SocketPublisher publisher;
+
+    /** Runs the client's publish session; null if it named none. */
+    private @Nullable PublishHost publishing;
+
+    private Visitor visitor;
+
+    /** Whether the client has yet to authenticate. */
+    private boolean unknown;
+
+    /** The frames received while the token of a hello is being verified; otherwise null. */
+    private @Nullable List<Supplier<ClientFrame>> held;
+
+    /** The addresses of other nodes, for the welcome frame. */
+    private List<String> otherNodes;
+
+    /** The id of the client's session; empty if it named none. */
+    private String session = "";
+
+    /** Whether the client has closed the socket and does not come back. */
+    private boolean leavesForGood;
+
+    private boolean greeted;
+    private boolean deaf;
+    private long heardMs = System.currentTimeMillis();
+    private final long sinceMs = heardMs;
+
+    /** @param unknown whether the first frame must authenticate the client with a token */
+    WebSocketSession(
+            FrameSocket socket,
+            boolean binary,
+            Visitor visitor,
+            boolean unknown,
+            List<String> otherNodes,
+            Shared shared) {
+        this.socket = socket;
+        this.binary = binary;
+        this.writer = new SocketWriter(socket, shared.departures(), binary, this::onDrained);
+        this.visitor = visitor;
+        this.unknown = unknown;
+        this.otherNodes = otherNodes;
+        this.shared = shared;
+    }
+
+    private SocketSubscriptions subscriptions() {
+        if (subscriptions == null) {
+            subscriptions = new SocketSubscriptions(shared, writer, binary, this::answer, this::presence);
+        }
+        return subscriptions;
+    }
+
+    private SocketPresence presence() {
+        if (presence == null) {
+            presence = new SocketPresence(shared, writer, this::answer, session);
+        }
+        return presence;
+    }
+
+    private ShareMembers shares() {
+        if (shares == null) {
+            shares = new ShareMembers(shared, writer, this::answer);
+        }
+        return shares;
+    }
+
+    private SocketPublisher publisher() {
+        if (publisher == null) {
+            publisher = new SocketPublisher(shared, this, publishing);
+        }
+        return publisher;
+    }
+
+    private boolean isShare(long id) {
+        return shares != null && shares.has(id);
+    }
+
+    private boolean isInUse(long id) {
+        return subscriptions != null && subscriptions.has(id)
+                || isShare(id)
+                || presence != null && presence.watches(id);
+    }
+
+    void start() {
+        socket.listen(this);
+        shared.pulse().add(this);
+        shared.loop().metrics().sockets(1);
+        shared.loop().users().audience().connections(1);
+    }
+
+    @Override
+    public void onText(String text) {
+        onMessage(() -> ClientFrames.parse(text));
+    }
+
+    @Override
+    public void onBinary(byte[] bytes) {
+        if (binary) {
+            onMessage(() -> BinaryFrames.parse(ByteBuffer.wrap(bytes)));
+        } else {
+            socket.close(FrameSocket.UNSUPPORTED, "text messages only");
+        }
+    }
+
+    @Override
+    public void onPong(ByteBuf content) {
+        heardMs = System.currentTimeMillis();
+        if (publishing != null && content.readableBytes() == Long.BYTES) {
+            publishing.hear(new PublishEvent.Heard(content.getLong(content.readerIndex())));
+        }
+    }
+
+    @Override
+    public void onGoodbye(int status) {
+        leavesForGood = status == FrameSocket.NORMAL || status == FrameSocket.GOING_AWAY;
+    }
+
+    @Override
+    public void onClosing() {
+        writer.hurry();
+    }
+
+    @Override
+    public void onWritable() {
+        writer.onWritable();
+    }
+
+    private void onMessage(Supplier<ClientFrame> parser) {
+        if (socket.isClosed() && shared.reception().isRevoked(visitor)) {
+            return;
+        }
+        heardMs = System.currentTimeMillis();
+        if (held != null) {
+            held.add(parser);
+            return;
+        }
+        try {
+            ClientFrame frame = parser.get();
+            if (!greeted && !(frame instanceof ClientFrame.Hello)) {
+                socket.close(FrameSocket.PROTOCOL_ERROR, "the first frame must be hello");
+            } else {
+                on(frame);
+            }
+        } catch (BadFrameException bad) {
+            refuse(bad);
+        }
+    }
+
+    private void refuse(BadFrameException bad) {
+        if (bad.seq().isPresent()) {
+            publisher().publish(new PublishEvent.Refused(bad.seq().getAsLong(), bad.code(), bad.text()));
+            return;
+        }
+        // Omit the id from the error if an open subscription uses it, because the client would end that subscription.
+        boolean inUse = bad.id().isPresent() && isInUse(bad.id().getAsLong());
+        OptionalLong id = inUse ? OptionalLong.empty() : bad.id();
+        answer(new ServerFrame.Failed(id, OptionalLong.empty(), bad.code(), bad.text()));
+    }
+
+    private void on(ClientFrame frame) {
+        switch (frame) {
+            case ClientFrame.Hello it -> hear(it);
+            case ClientFrame.Subscribe it -> {
+                if (isFree(it.id())) {
+                    subscriptions().open(it, visitor);
+                }
+            }
+            case ClientFrame.AddCredit it -> {
+                if (isShare(it.id())) {
+                    shares().addCredit(it);
+                } else {
+                    subscriptions().addCredit(it);
+                }
+            }
+            case ClientFrame.Unsubscribe it -> {
+                if (isShare(it.id())) {
+                    shares().leave(it.id());
+                } else {
+                    subscriptions().close(it.id());
+                }
+                answer(new ServerFrame.Unsubscribed(it.id()));
+            }
+            case ClientFrame.Share it -> {
+                if (isFree(it.id())) {
+                    shares().join(it, visitor);
+                }
+            }
+            case ClientFrame.Answer it -> shares().answer(it);
+            case ClientFrame.Watch it -> {
+                if (isFree(it.id())) {
+                    presence().watch(it, visitor);
+                }
+            }
+            case ClientFrame.Unwatch it -> {
+                presence().unwatch(it.id());
+                answer(new ServerFrame.Unwatched(it.id()));
+            }
+            case ClientFrame.Publish it -> publisher().publish(it, visitor);
+            case ClientFrame.Signal it -> {
+                presence().signal(it, visitor);
+                throttle();
+            }
+            case ClientFrame.Update it -> {
+                presence().update(it, visitor);
+                throttle();
+            }
+            case ClientFrame.Commit it -> subscriptions().commit(it);
+            case ClientFrame.Release it -> subscriptions().release(it);
+            case ClientFrame.Ping it -> {
+                answer(new ServerFrame.Pong());
+                reportPositions();
+            }
+        }
+    }
+
+    private void hear(ClientFrame.Hello hello) {
+        Optional<Future<Visitor>> bearer = hello.token()
+                .filter(token -> shared.reception().minds(token))
+                .map(token -> shared.reception().bearer(token, visitor.host()));
+        if (bearer.isEmpty() || bearer.get().isComplete()) {
+            welcome(hello, bearer);
+            return;
+        }
+        // The identity provider's keys are being fetched.
+        holdUntil(bearer.get(), () -> welcome(hello, bearer));
+    }
+
+    /**
+     * Stops reading from the socket until the future completes, and then runs {@code next}. Messages that were already
+     * read are handled after that, in order.
+     */
+    void holdUntil(Future<?> done, Runnable next) {
+        held = new ArrayList<>();
+        socket.pause();
+        done.onComplete(any -> {
+            List<Supplier<ClientFrame>> later = held == null ? List.of() : held;
+            held = null;
+            if (!socket.isClosed()) {
+                if (!deaf) {
+                    socket.resume();
+                }
+                next.run();
+                later.forEach(this::onMessage);
+            }
+        });
+    }
+
+    /** Adopts the identity of a verified token. A later token of the same user extends the login. Returns false if the client is rejected. */
+    private boolean knows(Optional<Future<Visitor>> login) {
+        if (login.isPresent()) {
+            Future<Visitor> bearer = login.get();
+            if (bearer.cause() instanceof Reception.NotReadyException) {
+                drain(NOT_READY_MS);
+                return false;
+            }
+            if (bearer.failed()) {
+                turnAway(String.valueOf(bearer.cause().getMessage()));
+                return false;
+            }
+            if (!unknown
+                    && shared.reception().asksWho()
+                    && !GroupedPrincipal.isSame(bearer.result().principal(), visitor.principal())) {
+                turnAway("this connection is that of " + visitor.principal() + ", and the token is for "
+                        + bearer.result().principal());
+                return false;
+            }
+            if (!visitor.endUser().isEmpty()
+                    && !visitor.endUser().equals(bearer.result().endUser())) {
+                turnAway("this connection is that of " + visitor.endUser() + ", and the token is not");
+                return false;
+            }
+            visitor = bearer.result().named(visitor.name());
+            unknown = false;
+            if (subscriptions != null) {
+                subscriptions.recheck(visitor);
+            }
+            if (presence != null) {
+                presence.recheck(visitor);
+            }
+            if (shares != null) {
+                shares.recheck(visitor);
+            }
+        } else if (unknown) {
+            turnAway("say who you are: log in, or have a token in hello");
+            return false;
+        }
+        return true;
+    }
+
+    private void turnAway(String text) {
+        answer(new ServerFrame.Failed(OptionalLong.empty(), OptionalLong.empty(), ErrorCode.NOT_AUTHORIZED, text));
+        socket.close(UNAUTHENTICATED, "the visitor is not known");
+    }
+
+    private void welcome(ClientFrame.Hello hello, Optional<Future<Visitor>> bearer) {
+        if (!knows(bearer)) {
+            return;
+        }
+        Optional<ClientFrame.Session> named = greeted ? Optional.empty() : hello.session();
+        session = named.map(ClientFrame.Session::id).orElse(session);
+        greeted = true;
+        visitor = hello.name().map(visitor::named).orElse(visitor);
+        Optional<PublishSessions.Entered> entered =
+                named.flatMap(it -> shared.sessions().enter(visitor.identity(), it, System.currentTimeMillis()));
+        answer(new ServerFrame.Welcome(
+                Integer.toHexString(System.identityHashCode(this)),
+                shared.nodeId(),
+                shared.limits(),
+                entered.map(PublishSessions.Entered::resumed),
+                visitor.untilMs() == Visitor.FOREVER ? Optional.empty() : Optional.of(visitor.untilMs()),
+                otherNodes));
+        otherNodes = List.of(); // keeps idle connections small
+        entered.ifPresent(it -> {
+            PublishHost host = new PublishHost(it.session(), shared, visitor, this);
+            publishing = host;
+            publisher = null; // Drop any publisher that an invalid frame before hello has created without the session
+            host.connect(named.orElseThrow().producerId());
+        });
+    }
+
+    @Override
+    public void tell(ServerFrame frame) {
+        shared.context().runOnContext(here -> answer(frame));
+    }
+
+    @Override
+    public void probe(long number) {
+        shared.context().runOnContext(here -> {
+            if (!socket.isClosed()) {
+                writer.ping(number);
+            }
+        });
+    }
+
+    /** Whether a subscription with this id can be added. If not, the client gets an error. */
+    private boolean isFree(long id) {
+        if (isInUse(id)) {
+            // The error has no id, as that would refer to the open subscription, which continues.
+            answer(new ServerFrame.Failed(
+                    OptionalLong.empty(), OptionalLong.empty(), ErrorCode.BAD_FRAME, "id " + id + " is in use"));
+            return false;
+        }
+        int open = (subscriptions == null ? 0 : subscriptions.count())
+                + (shares == null ? 0 : shares.count())
+                + (presence == null ? 0 : presence.watched());
+        if (open >= shared.limits().subscriptions()) {
+            answer(new ServerFrame.Failed(
+                    OptionalLong.of(id),
+                    OptionalLong.empty(),
+                    ErrorCode.LIMIT,
+                    "no more subscriptions on one connection"));
+            return false;
+        }
+        return true;
+    }
+
+    /**
+     * Sends a response. Responses need no credit, so they would pile up for a client that never reads them. The session therefore stops
+     * reading from such a client until it catches up.
+     */
+    void answer(ServerFrame frame) {
+        if (!socket.isClosed()) {
+            writer.send(frame);
+            if (writer.isFull() && !deaf) {
+                deaf = true;
+                socket.pause();
+            }
+        }
+    }
+
+    private void onDrained() {
+        if (deaf) {
+            deaf = false;
+            if (held == null) {
+                socket.resume();
+            }
+        }
+        if (subscriptions != null) {
+            subscriptions.drained();
+        }
+        if (shares != null) {
+            shares.drained();
+        }
+        if (presence != null) {
+            presence.drained();
+        }
+    }
+
+    @Override
+    public void pulse(long nowMs) {
+        if (nowMs - heardMs > SILENCE_MS || (!greeted && nowMs - sinceMs > HELLO_MS)) {
+            socket.close(FrameSocket.GOING_AWAY, "nothing was heard");
+        } else if (visitor.isOver(nowMs)) {
+            turnAway("the token has expired; send hello with a new one before that");
+        } else {
+            // If the ping cannot be written, the socket closes, or the silence check above closes it.
+            writer.ping();
+            reportPositions();
+        }
+    }
+
+    private void reportPositions() {
+        if (subscriptions != null) {
+            subscriptions.reportPositions();
+        }
+    }
+
+    @Override
+    public void recheck() {
+        if (shared.reception().isRevoked(visitor)) {
+            turnAway(Reception.REVOKED);
+        }
+    }
+
+    /** Counts a record or signal, and stops reading from the client while its user is above the rate limit. */
+    void throttle() {
+        long waitMs = shared.loop().users().rates().charge(visitor, 1, System.nanoTime());
+        if (waitMs > 0 && held == null) {
+            holdUntil(shared.loop().vertx().timer(waitMs), () -> {});
+        }
+    }
+
+    @Override
+    public void drain(long afterMs) {
+        if (!socket.isClosed()) {
+            writer.send(new ServerFrame.Drain(afterMs));
+            socket.close(FrameSocket.RESTART, "the server stops");
+        }
+    }
+
+    @Override
+    public void onClosed() {
+        shared.pulse().remove(this);
+        shared.loop().metrics().sockets(-1);
+        shared.loop().users().audience().connections(-1);
+        if (presence != null) {
+            presence.close(leavesForGood);
+        }
+        if (subscriptions != null) {
+            subscriptions.close();
+        }
+        if (shares != null) {
+            shares.close();
+        }
+        if (publishing != null) {
+            publishing.leave();
+        }
+    }
+}
