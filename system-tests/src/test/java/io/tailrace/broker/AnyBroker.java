@@ -11,7 +11,7 @@ import java.util.List;
  * What tests of the reactive client talk to: a node in this process; with {@code -Dtailrace.test.broker=kafka} an Apache Kafka that is started for it, which needs the profile {@code kafka-peer}; or with {@code
  * -Dtailrace.test.broker=host:port} whatever answers there. Names of {@link #name} have a suffix, so that a test can run there again.
  */
-final class AnyBroker extends StockClients implements AutoCloseable {
+public final class AnyBroker extends StockClients implements AutoCloseable {
 
     private static final String CHOSEN = System.getProperty("tailrace.test.broker", "");
     private static final String RUN = CHOSEN.isEmpty() ? "" : "-" + Long.toString(System.currentTimeMillis(), 36);
@@ -25,7 +25,7 @@ final class AnyBroker extends StockClients implements AutoCloseable {
     }
 
     /** {@code settings} are pairs of key and value, for a broker that is started for the test. */
-    static AnyBroker start(Path dir, String... settings) {
+    public static AnyBroker start(Path dir, String... settings) {
         if (CHOSEN.isEmpty()) {
             BrokerFixture node = BrokerFixture.start(dir, settings);
             return new AnyBroker(node.address(), node);
@@ -34,7 +34,7 @@ final class AnyBroker extends StockClients implements AutoCloseable {
     }
 
     /** As {@link #start}, but a node is a process of its own, with the flags of {@code bin/tailrace}: for what is measured. */
-    static AnyBroker apart(Path dir) throws IOException, InterruptedException {
+    public static AnyBroker apart(Path dir) throws IOException, InterruptedException {
         if (!CHOSEN.isEmpty()) {
             return start(dir);
         }
@@ -62,7 +62,7 @@ final class AnyBroker extends StockClients implements AutoCloseable {
     }
 
     /** A name that is still unused there. */
-    static String name(String plain) {
+    public static String name(String plain) {
         return plain + RUN;
     }
 

@@ -56,7 +56,7 @@ public final class BrokerFixture extends StockClients implements AutoCloseable {
         broker = await(Broker.start(BrokerConfig.of(config)));
     }
 
-    static <T> T await(io.vertx.core.Future<T> future) {
+    public static <T> T await(io.vertx.core.Future<T> future) {
         try {
             return future.toCompletionStage().toCompletableFuture().get(PATIENCE_S, TimeUnit.SECONDS);
         } catch (Exception e) {
@@ -93,7 +93,7 @@ public final class BrokerFixture extends StockClients implements AutoCloseable {
         return pollUntil(consumer, records -> records.size() >= count);
     }
 
-    static List<ConsumerRecord<byte[], byte[]>> pollUntil(
+    public static List<ConsumerRecord<byte[], byte[]>> pollUntil(
             KafkaConsumer<byte[], byte[]> consumer, Predicate<Collection<ConsumerRecord<byte[], byte[]>>> enough) {
         List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_S);

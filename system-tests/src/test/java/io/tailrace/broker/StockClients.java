@@ -15,7 +15,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Kafka's own clients for whatever broker a test has. */
-abstract class StockClients {
+public abstract class StockClients {
 
     private static final long PATIENCE_S = 60;
 

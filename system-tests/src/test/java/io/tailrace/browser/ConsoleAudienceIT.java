@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpServer;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.FreePorts;
-import io.tailrace.broker.Socket;
+import io.tailrace.broker.gateway.Socket;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;

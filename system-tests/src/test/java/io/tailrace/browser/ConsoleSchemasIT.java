@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.browser;
 
-import static io.tailrace.broker.AvroOrders.framed;
-import static io.tailrace.broker.AvroOrders.order;
+import static io.tailrace.broker.schemas.AvroOrders.framed;
+import static io.tailrace.broker.schemas.AvroOrders.order;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.AvroOrders;
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.schemas.AvroOrders;
 import java.nio.file.Path;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;

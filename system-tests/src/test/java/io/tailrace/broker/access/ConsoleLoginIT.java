@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.BrokerFixture;
-import io.tailrace.broker.Socket;
+import io.tailrace.broker.gateway.Socket;
 import io.vertx.core.json.JsonObject;
 import java.net.CookieManager;
 import java.net.HttpCookie;

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.FreePorts;
-import io.tailrace.broker.OneEpochProducer;
+import io.tailrace.broker.transaction.OneEpochProducer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

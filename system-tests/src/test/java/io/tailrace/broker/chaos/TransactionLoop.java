@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
-import io.tailrace.broker.OneEpochProducer;
 import io.tailrace.broker.chaos.Operation.Outcome;
 import io.tailrace.broker.chaos.Operation.Send;
 import io.tailrace.broker.chaos.Operation.Transaction;
+import io.tailrace.broker.transaction.OneEpochProducer;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;

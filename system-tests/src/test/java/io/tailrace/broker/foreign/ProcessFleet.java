@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.NodeJvm;
-import io.tailrace.broker.Stickiness;
 import io.tailrace.broker.chaos.History;
 import io.tailrace.broker.chaos.NumberedProducer;
 import io.tailrace.broker.chaos.Operation;
@@ -17,6 +16,7 @@ import io.tailrace.broker.chaos.Operation.Mode;
 import io.tailrace.broker.chaos.Operation.Outcome;
 import io.tailrace.broker.chaos.Operation.Poll;
 import io.tailrace.broker.chaos.Operation.Seen;
+import io.tailrace.broker.group.Stickiness;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

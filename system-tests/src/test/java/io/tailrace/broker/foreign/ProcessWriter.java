@@ -4,7 +4,7 @@ package io.tailrace.broker.foreign;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.TroubledTopics;
+import io.tailrace.broker.records.TroubledTopics;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;

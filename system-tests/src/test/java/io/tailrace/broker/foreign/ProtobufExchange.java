@@ -4,8 +4,8 @@ package io.tailrace.broker.foreign;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.AvroOrders;
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.schemas.AvroOrders;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.http.HttpResponse;

@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.AvroOrders;
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.schemas.AvroOrders;
 import io.vertx.core.json.JsonObject;
 import java.io.File;
 import java.nio.file.Files;

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.BrokerFixture;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * This release opens data directories that earlier ones wrote. Each format version of docs/storage-format.md has two here, made by its first release:
+ * one of a node that was stopped, one of a node that was killed while a transaction was open.
+ */
+final class EarlierDataIT {
+
+    private static final List<String> CODECS = List.of("none", "gzip", "snappy", "lz4", "zstd");
+    private static final int RECORDS_OF_A_CODEC = 20;
+    private static final long PATIENCE_S = 60;
+
+    @TempDir
+    Path dir;
+
+    @ParameterizedTest
+    @ValueSource(strings = {"version-1-stopped", "version-1-killed"})
+    void opensWholeWhatAnEarlierReleaseWrote(String archive) throws Exception {
+        unpack(archive);
+        try (BrokerFixture node = BrokerFixture.start(dir);
+                Admin admin = node.admin()) {
+            for (int partition = 0; partition < 2; partition++) {
+                TopicPartition plain = new TopicPartition("plain", partition);
+                assertThat(values(node, plain, 50)).containsExactlyElementsOf(written(partition));
+            }
+            assertThat(values(node, new TopicPartition("table", 0), 2)).containsExactly("commit 0", "commit 2");
+
+            assertThat(admin.listTopics().names().get(PATIENCE_S, TimeUnit.SECONDS))
+                    .containsExactlyInAnyOrder("plain", "table");
+            Map<TopicPartition, OffsetAndMetadata> committed = admin.listConsumerGroupOffsets("v1-group")
+                    .partitionsToOffsetAndMetadata()
+                    .get(PATIENCE_S, TimeUnit.SECONDS);
+            assertThat(committed.get(new TopicPartition("plain", 0)).offset()).isEqualTo(7);
+            assertThat(committed.get(new TopicPartition("plain", 1)).offset()).isEqualTo(9);
+            assertThat(admin.describeUserScramCredentials().all().get(PATIENCE_S, TimeUnit.SECONDS))
+                    .containsOnlyKeys("alice");
+
+            try (KafkaProducer<byte[], byte[]> producer = node.producer()) {
+                long offset = producer.send(new ProducerRecord<>("plain", 0, null, bytes("new")))
+                        .get(PATIENCE_S, TimeUnit.SECONDS)
+                        .offset();
+                assertThat(offset).isEqualTo(50);
+            }
+        }
+    }
+
+    private static List<String> written(int partition) {
+        return CODECS.stream()
+                .flatMap(codec -> IntStream.range(0, RECORDS_OF_A_CODEC)
+                        .filter(i -> i % 2 == partition)
+                        .mapToObj(i -> "value of " + codec + " " + i))
+                .toList();
+    }
+
+    private static List<String> values(BrokerFixture node, TopicPartition partition, int count) {
+        try (KafkaConsumer<byte[], byte[]> consumer = node.consumer(partition, "isolation.level", "read_committed")) {
+            return BrokerFixture.poll(consumer, count).stream()
+                    .map(ConsumerRecord::value)
+                    .map(value -> new String(value, StandardCharsets.UTF_8))
+                    .toList();
+        }
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private void unpack(String archive) throws IOException {
+        try (InputStream in = EarlierDataIT.class.getResourceAsStream("/earlier-data/" + archive + ".zip");
+                ZipInputStream zip = new ZipInputStream(in)) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                Path file = dir.resolve(entry.getName());
+                Files.createDirectories(entry.isDirectory() ? file : file.getParent());
+                if (!entry.isDirectory()) {
+                    Files.copy(zip, file);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,323 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.share;
+
+import static io.tailrace.broker.Eventually.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.broker.BrokerFixture;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.GroupNotEmptyException;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What becomes of records that Kafka's own share consumers fail with: dead letters, pauses, order by key. */
+class ShareRetriesIT {
+
+    private static final String EXPLICIT = "share.acknowledgement.mode";
+
+    @TempDir
+    private static Path dir;
+
+    private static BrokerFixture node;
+    private static ShareClients clients;
+
+    @BeforeAll
+    static void start() throws Exception {
+        node = ShareClients.start(dir);
+        clients = new ShareClients(node);
+    }
+
+    @AfterAll
+    static void stop() {
+        node.close();
+    }
+
+    private static void deadLetterTopic(String name, int partitions) throws Exception {
+        try (Admin admin = node.admin()) {
+            admin.createTopics(List.of(new NewTopic(name, partitions, (short) 1)
+                            .configs(Map.of("errors.deadletterqueue.group.enable", "true"))))
+                    .all()
+                    .get(60, TimeUnit.SECONDS);
+        }
+    }
+
+    private static List<ConsumerRecord<byte[], byte[]>> letters(String topic, int count) {
+        try (KafkaConsumer<byte[], byte[]> consumer = node.consumer(new TopicPartition(topic, 0))) {
+            return BrokerFixture.poll(consumer, count);
+        }
+    }
+
+    private static Map<String, String> headers(ConsumerRecord<?, ?> record) {
+        Map<String, String> headers = new TreeMap<>();
+        record.headers()
+                .forEach(header -> headers.put(
+                        header.key().replace("__dlq.errors.", ""), new String(header.value(), StandardCharsets.UTF_8)));
+        return headers;
+    }
+
+    /** While the letters of some are on their way, those between them are rejected too. */
+    @Test
+    void eachRejectedRecordHasItsLetterInWhateverOrderTheyAreRejected() throws Exception {
+        int records = 2_000;
+        node.topic("refunds", 1);
+        deadLetterTopic("dlq.refunds", 1);
+        clients.configure("refunding", "errors.deadletterqueue.topic.name", "dlq.refunds");
+        clients.produce("refunds", 0, records);
+        try (var consumer = clients.join("refunding", "refunds", EXPLICIT, "explicit", "max.poll.records", "50")) {
+            for (int rejected = 0; rejected < records; ) {
+                List<ConsumerRecord<String, String>> polled = ShareClients.poll(consumer);
+                for (int parity = 0; parity < 2; parity++) {
+                    for (ConsumerRecord<String, String> record : polled) {
+                        if (record.offset() % 2 == parity) {
+                            consumer.acknowledge(record, AcknowledgeType.REJECT);
+                            rejected++;
+                        }
+                    }
+                    consumer.commitSync();
+                }
+            }
+        }
+        assertThat(letters("dlq.refunds", records))
+                .extracting(letter -> headers(letter).get("offset"))
+                .doesNotHaveDuplicates()
+                .hasSize(records);
+    }
+
+    @Test
+    void whatIsRejectedOrFailsTooOftenGoesToTheDeadLettersOnce() throws Exception {
+        node.topic("bills", 1);
+        deadLetterTopic("dlq.bills", 1);
+        clients.configure("billing", "errors.deadletterqueue.topic.name", "dlq.bills");
+        clients.configure("billing", "errors.deadletterqueue.copy.record.enable", "true");
+        clients.configure("billing", "share.delivery.count.limit", "2");
+        try (KafkaProducer<String, String> producer = node.textProducer()) {
+            for (int i = 0; i < 4; i++) {
+                producer.send(new ProducerRecord<>(
+                        "bills",
+                        0,
+                        1_000L + i,
+                        "k" + i,
+                        "v" + i,
+                        new RecordHeaders().add("trace", ("t" + i).getBytes(StandardCharsets.UTF_8))));
+            }
+        }
+        try (var consumer = clients.join("billing", "bills", EXPLICIT, "explicit")) {
+            int answered = 0;
+            while (answered < 5) { // four records, one of them twice
+                for (ConsumerRecord<String, String> record : ShareClients.poll(consumer)) {
+                    consumer.acknowledge(
+                            record,
+                            switch ((int) record.offset()) {
+                                case 1 -> AcknowledgeType.REJECT;
+                                case 2 -> AcknowledgeType.RELEASE;
+                                default -> AcknowledgeType.ACCEPT;
+                            });
+                    answered++;
+                }
+                assertThat(consumer.commitSync().values()).containsExactly(Optional.empty());
+            }
+        }
+        List<ConsumerRecord<byte[], byte[]>> letters = new ArrayList<>(letters("dlq.bills", 2));
+        letters.sort(java.util.Comparator.comparingLong(ConsumerRecord::timestamp));
+        assertThat(letters).hasSize(2);
+        assertThat(letters.get(0).value()).asString().isEqualTo("v1");
+        assertThat(letters.get(0).key()).asString().isEqualTo("k1");
+        assertThat(letters.get(0).timestamp()).isEqualTo(1_001);
+        assertThat(headers(letters.get(0)))
+                .isEqualTo(Map.of(
+                        "trace",
+                        "t1",
+                        "topic",
+                        "bills",
+                        "partition",
+                        "0",
+                        "offset",
+                        "1",
+                        "group",
+                        "billing",
+                        "delivery.count",
+                        "1",
+                        "message",
+                        "Offset rejected by client."));
+        assertThat(headers(letters.get(1)))
+                .containsEntry("offset", "2")
+                .containsEntry("delivery.count", "2")
+                .containsEntry("message", "Offset delivery count exceeded the threshold.");
+    }
+
+    /** The topic is created after the node has restarted: nothing is forgotten meanwhile, and nothing is written twice. */
+    @Test
+    void aDeadLetterWaitsForItsTopic() throws Exception {
+        node.topic("orders", 1);
+        clients.configure("ordering", "errors.deadletterqueue.topic.name", "dlq.orders");
+        clients.produce("orders", 0, 3);
+        try (var consumer = clients.join("ordering", "orders", EXPLICIT, "explicit")) {
+            ShareClients.poll(consumer).forEach(record -> consumer.acknowledge(record, AcknowledgeType.REJECT));
+            assertThat(consumer.commitSync().values()).containsExactly(Optional.empty());
+        }
+        node.restart();
+        deadLetterTopic("dlq.orders", 1);
+        clients.produce("orders", 3, 4);
+        try (var consumer = clients.join("ordering", "orders")) {
+            assertThat(ShareClients.poll(consumer))
+                    .extracting(ConsumerRecord::offset)
+                    .containsExactly(3L);
+            List<ConsumerRecord<byte[], byte[]>> letters = letters("dlq.orders", 3);
+            assertThat(letters)
+                    .extracting(letter -> headers(letter).get("offset"))
+                    .containsExactly("0", "1", "2");
+            assertThat(letters.get(0).value()).as("without the copy").isNull();
+        }
+    }
+
+    @Test
+    void aTopicForDeadLettersMustHaveTheRightName() {
+        assertThatThrownBy(() -> clients.configure("naming", "errors.deadletterqueue.topic.name", "rejects"))
+                .hasMessageContaining("must start with dlq.");
+        assertThatThrownBy(() -> clients.configure("naming", "errors.deadletterqueue.topic.name", "__rejects"))
+                .hasMessageContaining("must not start with __");
+    }
+
+    @Test
+    void aReleasedRecordWaitsWhileOthersGoOn() throws Exception {
+        node.topic("calls", 1);
+        clients.configure("callers", "share.retry.backoff.ms", "1500");
+        clients.produce("calls", 0, 1);
+        try (var consumer = clients.join("callers", "calls", EXPLICIT, "explicit")) {
+            consumer.acknowledge(ShareClients.poll(consumer).get(0), AcknowledgeType.RELEASE);
+            consumer.commitSync();
+            long releasedNs = System.nanoTime();
+            clients.produce("calls", 1, 2);
+            ConsumerRecord<String, String> other = ShareClients.poll(consumer).get(0);
+            assertThat(other.offset()).isEqualTo(1);
+            consumer.acknowledge(other);
+            ConsumerRecord<String, String> again = ShareClients.poll(consumer).get(0);
+            assertThat(again.offset()).isZero();
+            // Never earlier, however slow the machine.
+            assertThat(Duration.ofNanos(System.nanoTime() - releasedNs)).isGreaterThan(Duration.ofMillis(1_300));
+            consumer.acknowledge(again);
+        }
+    }
+
+    @Test
+    void recordsOfAKeyComeOneAfterTheOther() throws Exception {
+        node.topic("moves", 1);
+        clients.configure("movers", "share.order", "key");
+        try (KafkaProducer<String, String> producer = node.textProducer()) {
+            for (int i = 0; i < 300; i++) {
+                producer.send(new ProducerRecord<>("moves", "k" + i % 7, "v" + i));
+            }
+        }
+        String[] some = {"share.acquire.mode", "record_limit", "max.poll.records", "5", EXPLICIT, "explicit"};
+        Map<String, Long> newest = new HashMap<>();
+        Map<String, Integer> held = new HashMap<>();
+        int accepted = 0;
+        try (var first = clients.join("movers", "moves", some);
+                var second = clients.join("movers", "moves", some)) {
+            List<KafkaShareConsumer<String, String>> both = List.of(first, second);
+            for (int turn = 0; accepted < 300; turn++) {
+                KafkaShareConsumer<String, String> consumer = both.get(turn % 2);
+                for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(100))) {
+                    assertThat(held.merge(record.key(), 1, Integer::sum))
+                            .as("records of %s at the same time", record.key())
+                            .isEqualTo(1);
+                    assertThat(record.offset()).isGreaterThanOrEqualTo(newest.getOrDefault(record.key(), 0L));
+                    newest.put(record.key(), record.offset());
+                    boolean accepts =
+                            record.offset() % 11 != 0 || record.deliveryCount().orElseThrow() > 1;
+                    consumer.acknowledge(record, accepts ? AcknowledgeType.ACCEPT : AcknowledgeType.RELEASE);
+                    held.remove(record.key());
+                    accepted += accepts ? 1 : 0;
+                }
+                consumer.commitSync();
+            }
+        }
+    }
+
+    @Test
+    void aConsumerGetsNothingBeforeThereIsAsMuchAsItAsksFor() throws Exception {
+        node.topic("drops", 1);
+        String[] much = {"fetch.min.bytes", "20000", "fetch.max.wait.ms", "300000", "request.timeout.ms", "600000"};
+        var consumer = clients.join("collectors", "drops", much);
+        try (Admin admin = node.admin()) {
+            // The first fetch gives the group its start offset, and then waits.
+            await().pollInSameThread().until(() -> {
+                assertThat(consumer.poll(Duration.ofMillis(100))).isEmpty();
+                return admin.listShareGroupOffsets(Map.of("collectors", new ListShareGroupOffsetsSpec()))
+                                .partitionsToOffsetInfo("collectors")
+                                .get()
+                                .get(new TopicPartition("drops", 0))
+                        != null;
+            });
+            clients.produce("drops", 0, 10);
+            assertThat(consumer.poll(Duration.ofSeconds(1))).as("too few").isEmpty();
+            clients.produce("drops", 10, 2_000);
+            assertThat(ShareClients.poll(consumer)).hasSizeGreaterThan(100);
+        } finally {
+            consumer.close(Duration.ZERO); // its next fetch waits
+        }
+    }
+
+    @Test
+    void aRenewedRecordStaysWithItsConsumer() throws Exception {
+        node.topic("films", 1);
+        clients.produce("films", 0, 1);
+        try (var consumer = clients.join("cutters", "films", EXPLICIT, "explicit")) {
+            clients.configure("cutters", "share.record.lock.duration.ms", "15000");
+            ConsumerRecord<String, String> record = ShareClients.poll(consumer).get(0);
+            consumer.acknowledge(record, AcknowledgeType.RENEW);
+            assertThat(consumer.commitSync().values()).containsExactly(Optional.empty());
+            assertThat(consumer.poll(Duration.ofMillis(500)))
+                    .extracting(ConsumerRecord::offset)
+                    .as("it is still there to be acknowledged")
+                    .containsExactly(0L);
+            consumer.acknowledge(record, AcknowledgeType.ACCEPT);
+            assertThat(consumer.commitSync().values()).containsExactly(Optional.empty());
+        }
+    }
+
+    @Test
+    void aGroupThatForgetsWhereItWasBeginsAnew() throws Exception {
+        node.topic("forgotten", 1);
+        clients.produce("forgotten", 0, 3);
+        try (Admin admin = node.admin()) {
+            try (var consumer = clients.join("forgetters", "forgotten", "share.acknowledgement.mode", "explicit")) {
+                ShareClients.poll(consumer).forEach(consumer::acknowledge);
+                consumer.commitSync();
+                assertThatThrownBy(() -> forget(admin)).hasCauseInstanceOf(GroupNotEmptyException.class);
+            }
+            forget(admin);
+        }
+        try (var consumer = clients.join("forgetters", "forgotten")) {
+            assertThat(ShareClients.poll(consumer).get(0).offset()).isZero();
+        }
+    }
+
+    private static void forget(Admin admin) throws Exception {
+        admin.deleteShareGroupOffsets("forgetters", Set.of("forgotten")).all().get(60, TimeUnit.SECONDS);
+    }
+}
