@@ -226,7 +226,8 @@ final class TransactionHandlers {
             }
         }
         coordinator.request(
-                new TransactionRequest.Told(ending.transactionalId(), ending.producerId(), ending.producerEpoch()),
+                new TransactionRequest.MarkersWritten(
+                        ending.transactionalId(), ending.producerId(), ending.producerEpoch()),
                 unused -> {});
     }
 }

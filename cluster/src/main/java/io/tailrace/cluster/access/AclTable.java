@@ -118,7 +118,8 @@ public final class AclTable {
         if (forAll.stream().anyMatch(attempt::isDeniedBy)) {
             return Verdict.DENIED;
         }
-        // A wildcard ALLOW is enough, because DENY rules for specific names always leave some other name allowed.
+        // An ALLOW for the wildcard name is enough: DENY rules for specific names or prefixes cannot cover every
+        // possible name.
         if (forAll.stream().anyMatch(attempt::isAllowedBy)
                 || allowsOneName(attempt, type)
                 || allowsOnePrefix(attempt, type)) {
@@ -153,8 +154,8 @@ public final class AclTable {
         List<Acl> rules = new ArrayList<>();
         NavigableMap<String, List<Acl>> prefixes = prefixed.get(type);
         if (prefixes != null) {
-            // Walks backwards, since all prefixes of a name sort before it. After a key that is no prefix, skips to the
-            // part that it shares with the name.
+            // Walk the sorted prefixes backwards, because all prefixes of a name sort before it. When an entry is not a
+            // prefix of the name, jump to the longest prefix that the two have in common.
             Map.Entry<String, List<Acl>> next = prefixes.floorEntry(name);
             while (next != null) {
                 if (name.startsWith(next.getKey())) {

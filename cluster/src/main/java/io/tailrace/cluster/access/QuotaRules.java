@@ -23,14 +23,19 @@ public final class QuotaRules {
     /**
      * The quota that applies to a request.
      *
-     * @param payer the clients that share it: those of one user, one client id, or both
-     * @param rate in the quota's own unit
+     * @param payer the clients whose usage counts together against the quota: those of one user, one client id, or both
+     * @param rate the quota's value, such as bytes per second
      */
     public record Limit(QuotaEntity payer, double rate) {}
 
     private QuotaRules() {}
 
-    /** @param quotas as in {@link AccessImage} */
+    /**
+     * Returns the most specific quota of one kind for a user and client id, or empty if none applies.
+     *
+     * @param quotas the configured quotas, by entity and then by quota name
+     * @param key the quota name, such as {@code producer_byte_rate}
+     */
     public static Optional<Limit> limit(
             Map<QuotaEntity, Map<String, Double>> quotas, String user, String clientId, String key) {
         return Stream.of(

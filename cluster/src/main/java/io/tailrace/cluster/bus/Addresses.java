@@ -67,43 +67,46 @@ public final class Addresses {
     }
 
     /**
-     * Returns the clustered address at which a node learns which subscribers of other nodes are present. Earlier
-     * releases lack it.
+     * Returns the cluster-wide address at which a node's gateway learns which subscribers are online at other nodes.
+     * Earlier releases do not listen there.
      */
     public static String presence(int node) {
         return PRESENCE + node;
     }
 
     /**
-     * Returns the clustered address at which a node receives the signals of browsers at other nodes. Earlier releases
-     * lack it.
+     * Returns the cluster-wide address at which a node's gateway receives signals, the transient messages that browsers
+     * at other nodes send. Earlier releases do not listen there.
      */
     public static String signals(int node) {
         return SIGNALS + node;
     }
 
-    /** Returns the clustered address at which a node reports its connected browsers. Earlier releases lack it. */
+    /**
+     * Returns the clustered address at which a node reports its connected browsers. Earlier releases do not listen
+     * there.
+     */
     public static String audience(int node) {
         return AUDIENCE + node;
     }
 
     /**
      * Returns the clustered address at which the leader of {@code _schemas} accepts registry changes. Earlier releases
-     * lack it.
+     * do not listen there.
      */
     public static String schemas(int node) {
         return SCHEMAS + node;
     }
 
     /**
-     * Returns the clustered address at which a node with a backup serves the controller's node. Earlier releases lack
-     * it.
+     * Returns the cluster-wide address at which a node that has backups configured takes backup requests from the
+     * controller's node. Earlier releases do not listen there.
      */
     public static String backup(int node) {
         return BACKUP + node;
     }
 
-    /** Returns the clustered address that takes {@link CompareLogs}. Earlier releases lack it. */
+    /** Returns the clustered address that takes {@link CompareLogs}. Earlier releases do not listen there. */
     public static String replicas(int node) {
         return REPLICAS + node;
     }

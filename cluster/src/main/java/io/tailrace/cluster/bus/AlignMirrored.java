@@ -8,16 +8,17 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adjusts the start and end of mirrored logs to match their source, and returns the position from which each copy
- * continues. The records themselves are sent with {@link Append}.
+ * Asks a shard to truncate the logs of mirrored topics, or advance their start, so that they match the source cluster.
+ * The reply has the offset from which mirroring continues for each log. The records themselves are sent with
+ * {@link Append}.
  */
 public record AlignMirrored(List<Part> parts) implements LogRequest<AlignMirrored.Reply> {
     /**
      * One partition that this node leads.
      *
      * @param leaderEpoch this cluster's leader epoch at the time when the sender read the log's position
-     * @param sourceStart the source has deleted the records below; a log that ends earlier is emptied and continues
-     *     there. -1 if unknown
+     * @param sourceStart the log start offset in the source cluster, or -1 if unknown. A local log that ends below it
+     *     is emptied and restarts there
      * @param diverging the epoch and offset at which the source's log diverges from this one; null if it does not
      */
     public record Part(PartitionKey partition, int leaderEpoch, long sourceStart, @Nullable EpochEnd diverging) {}
@@ -26,10 +27,10 @@ public record AlignMirrored(List<Part> parts) implements LogRequest<AlignMirrore
     public record Reply(List<Result> results) {}
 
     /**
-     * The position of one log.
+     * The offsets of one mirrored log after it was aligned with the source cluster.
      *
-     * @param lastEpoch the last batch's epoch, as assigned by the source; -1 for an empty log
-     * @param lastBatch null if the log is empty, or if the request had a {@code sourceStart}
+     * @param lastEpoch the leader epoch that the source cluster gave the last batch; -1 for an empty log
+     * @param lastBatch identifies the last batch; null if the log is empty, or if the request had a {@code sourceStart}
      */
     public record Result(
             Errors error, long startOffset, long endOffset, int lastEpoch, @Nullable BatchIdentity lastBatch) {
@@ -39,7 +40,8 @@ public record AlignMirrored(List<Part> parts) implements LogRequest<AlignMirrore
     }
 
     /**
-     * The header fields by which a batch is recognized in another log. Either side may have compacted it, so its CRC is of no use.
+     * The header fields that identify the same batch in a mirrored log and in its source. The CRC cannot be used,
+     * because either cluster may have compacted the batch.
      *
      * @param maxTimestamp -1 if compaction has rewritten the batch
      */

@@ -45,13 +45,16 @@ public record Append(Origin origin, short acks, long deadlineMs, List<Part> part
         /** A client: no control batches; full validation. */
         CLIENT,
         /**
-         * The gateway, for a browser. Checked like a client, but a retry may put the same records into different
-         * batches.
+         * The HTTP and WebSocket gateway, on behalf of a browser. Its batches are validated like a Kafka client's, but
+         * a retry may group the same records into different batches.
          */
         GATEWAY,
         /** A coordinator of this cluster: control batches and internal topics are allowed. */
         COORDINATOR,
-        /** The mirror of another cluster: batches keep their offsets and epochs. Only for topics that follow a source. */
+        /**
+         * The mirror, which copies topics from another cluster. Its batches keep their source offsets and epochs, and
+         * only mirrored topics accept them.
+         */
         MIRROR
     }
 
@@ -60,11 +63,12 @@ public record Append(Origin origin, short acks, long deadlineMs, List<Part> part
      *
      * @param leaderEpoch the epoch that the sender expects, or -1 to skip the check
      * @param records one or more whole batches, from position to limit
-     * @param terms the transaction that the batches belong to or end, with the guard from {@link BeginVerification} if
-     *     the coordinator has confirmed it
+     * @param terms the transaction that the batches belong to or end, with the verification guard from
+     *     {@link BeginVerification} if the coordinator has confirmed that it is ongoing
      * @param earlierError the error of an earlier batch of this producer that was rejected before it reached the shard,
      *     or NONE
-     * @param facts the result of scanning the single batch; null if it has not been scanned
+     * @param facts the result of validating the records ahead of time, if there is only one batch; null if the shard
+     *     must validate them
      */
     public record Part(
             PartitionKey partition,

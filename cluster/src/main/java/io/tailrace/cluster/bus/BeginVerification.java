@@ -5,10 +5,12 @@ import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Sent before a transactional batch is appended (KIP-890). If it is the first of its transaction here, the coordinator
- * must confirm that the transaction is ongoing. Otherwise a late batch would open a transaction that never ends.
+ * Starts the verification of a transactional batch before it is appended (KIP-890). If the batch is the first of its
+ * transaction in the partition, the coordinator must confirm that the transaction is ongoing. Otherwise a delayed batch
+ * could open a transaction that never ends.
  *
- * <p>Only needed if a producer's transactions share one epoch. Otherwise a late batch has a stale epoch.
+ * <p>Producers that bump their epoch with each transaction need no verification, because their delayed batches have a
+ * stale epoch.
  */
 public record BeginVerification(List<Part> parts) implements LogRequest<BeginVerification.Reply> {
 

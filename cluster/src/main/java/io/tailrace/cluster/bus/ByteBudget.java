@@ -40,15 +40,15 @@ public final class ByteBudget {
     }
 
     /**
-     * Returns true if the caller may return one batch larger than its grant. True for exactly one caller: the first
-     * batch of a fetch is sent whole, or a consumer would never get past it (KIP-74). A caller that finds no batch
-     * gives the claim back.
+     * Claims the right to return one batch that exceeds the byte limit, and returns true if the claim succeeded. Only
+     * one shard of a fetch can hold the claim. The first batch of a response is sent whole, or a consumer could never
+     * get past a large batch (KIP-74). A caller that then finds no batch must call {@link #releaseFirst}.
      */
     public boolean claimFirst() {
         return !firstTaken.get() && firstTaken.compareAndSet(false, true);
     }
 
-    public void passFirst() {
+    public void releaseFirst() {
         firstTaken.set(false);
     }
 }

@@ -4,13 +4,17 @@ package io.tailrace.cluster.bus;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Asks followers whether their logs continue the logs of a new leader. It is sent to {@link Addresses#replicas}. */
+/**
+ * Sent by a new leader to ask a follower whether it has all of the leader's records and more. The address is
+ * {@link Addresses#replicas}.
+ */
 public record CompareLogs(List<Part> parts) implements LogRequest<CompareLogs.Reply> {
 
     /**
      * The end of the leader's log.
      *
-     * @param leaderEpoch the epoch that the follower must know, so that no former leader changes its log any more
+     * @param leaderEpoch the new leader's epoch. The follower must already have it in its metadata, so that it no
+     *     longer fetches from a former leader
      * @param lastOffset the offset of the last record, or the start of an empty log
      * @param lastEpoch the epoch at {@code lastOffset}, or -1 if the log has no epochs
      */

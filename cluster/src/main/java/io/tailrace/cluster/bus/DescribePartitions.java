@@ -10,7 +10,8 @@ public record DescribePartitions() implements LogRequest<DescribePartitions.Repl
 
     /**
      * @param directories every log directory of this node, the offline ones too
-     * @param futures copies of partitions that move from one log directory to another
+     * @param futures the future replicas, as Kafka calls them: the incomplete copies of partitions that are moving to
+     *     another log directory
      */
     public record Reply(List<Directory> directories, List<Partition> partitions, List<Future> futures) {
 
@@ -20,8 +21,10 @@ public record DescribePartitions() implements LogRequest<DescribePartitions.Repl
     }
 
     /**
-     * @param directory path of the log directory that the partition moves to
-     * @param offsetLag how many offsets the copy lacks
+     * A future replica: the incomplete copy of a partition that is moving to another log directory.
+     *
+     * @param directory the path of the destination directory
+     * @param offsetLag the number of offsets by which the copy is behind the current log
      */
     public record Future(PartitionKey key, String directory, long bytes, long offsetLag) {}
 

@@ -5,12 +5,16 @@ import io.tailrace.log.retention.RetainedSegment;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Asks a leader for the part of its log from {@code fromOffset} on, to plan uploads and retention. */
+/**
+ * Asks a leader to describe its segments from {@code fromOffset} on, so that tiered storage can plan uploads and
+ * retention.
+ */
 public record DescribeSegments(PartitionKey partition, int leaderEpoch, long fromOffset)
         implements LogRequest<DescribeSegments.Reply> {
     /**
-     * @param segments the last one is active. The first begins at the requested offset, and counts only the bytes from there
-     * @param isDiskLow true if uploaded segments are deleted regardless of the local retention
+     * @param segments in offset order, ending with the active segment. The first entry begins at the requested offset,
+     *     and its size counts only the bytes from there
+     * @param isDiskLow true if the disk is so full that uploaded segments are deleted regardless of the local retention
      */
     public record Reply(
             Errors error,

@@ -6,7 +6,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Asks for the log of a shard that needs compaction most. The returned log is claimed; an unused claim does no harm.
+ * Asks a shard for the log that needs compaction most. The shard reserves the returned log for the log cleaner, which
+ * is free not to compact it.
  *
  * @param except the logs to skip
  */

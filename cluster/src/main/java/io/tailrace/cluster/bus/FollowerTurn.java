@@ -9,15 +9,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One round of replication from one leader: passes the leader's responses to the shard, which replies with the next
- * fetch positions.
+ * One round of replication from one leader. The fetcher passes the leader's responses to the shard, and the shard
+ * replies with the positions to fetch next.
  *
- * <p>The reply is sent when all fetched records are written. It also waits for their sync, unless the turn is pipelined
- * or an earlier sync is still to be reported. Only one turn for each leader may be in flight.
+ * <p>The shard replies when all fetched records are written. It also waits for their sync, unless the round is
+ * pipelined or the follower has an earlier sync to report to the leader. Only one round per leader may be in flight.
  *
  * @param leaderId the node that leads the partitions
- * @param answers the responses to positions of earlier replies; empty in the first turn
- * @param unanswered how to treat the earlier positions that got no response
+ * @param answers the leader's response for each partition; empty in the first round
+ * @param unanswered what to do about the requested partitions that the leader's response left out
  * @param pipelined true if the next fetch should overlap with the sync of these records
  */
 public record FollowerTurn(int leaderId, List<Answer> answers, CopySession.Unanswered unanswered, boolean pipelined)
@@ -31,16 +31,17 @@ public record FollowerTurn(int leaderId, List<Answer> answers, CopySession.Unans
             PartitionKey partition, FetchPosition position, @Nullable FetchAnswer answer, ByteBuffer records) {}
 
     /**
-     * @param positions the positions to send to the leader now
-     * @param retryAtMs the epoch milliseconds at which a backoff ends and more positions may be ready; Long.MAX_VALUE
-     *     if never
-     * @param kept the number of earlier positions that still wait for a response
+     * @param positions the fetch positions to send to the leader now
+     * @param retryAtMs the time in epoch milliseconds at which a backoff ends and more partitions may be ready to
+     *     fetch; Long.MAX_VALUE if none is backing off
+     * @param parked the number of partitions that were requested earlier in the fetch session, and that the leader has
+     *     not answered yet
      */
-    public record Reply(List<Position> positions, long retryAtMs, int kept) {}
+    public record Reply(List<Position> positions, long retryAtMs, int parked) {}
 
     /**
      * @param highWatermark the high watermark known to this node
-     * @param mending true if the log was corrupt and is being copied again, which has low priority
+     * @param recopying true if the log was corrupt and is being copied again, which has low priority
      */
-    public record Position(PartitionKey partition, FetchPosition position, long highWatermark, boolean mending) {}
+    public record Position(PartitionKey partition, FetchPosition position, long highWatermark, boolean recopying) {}
 }

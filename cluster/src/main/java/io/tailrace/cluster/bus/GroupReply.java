@@ -16,7 +16,10 @@ public sealed interface GroupReply {
     /** The coordinator could not answer: it is on another node, loading or unreachable, or its write failed. */
     record Refused(Errors error) implements GroupReply {}
 
-    /** Maps the answer, which must have this class, or the error. */
+    /**
+     * Converts this reply: applies {@code answered} to the coordinator's answer, which must be of class {@code kind},
+     * or {@code refused} to the error.
+     */
     default <A extends GroupAnswer, T> T map(Class<A> kind, Function<A, T> answered, Function<Errors, T> refused) {
         return switch (this) {
             case Answered done -> answered.apply(kind.cast(done.answer()));
@@ -25,8 +28,8 @@ public sealed interface GroupReply {
     }
 
     /**
-     * Returns the response of Kafka's protocol, known to be of this class, or the response that {@code refused} makes
-     * of the error.
+     * Returns the coordinator's Kafka response, which must be of class {@code type}. If the coordinator refused the
+     * request, returns the response that {@code refused} builds from the error.
      */
     default <R extends Message> R response(Class<R> type, Function<Errors, R> refused) {
         return map(KafkaResponse.class, answer -> type.cast(answer.message()), refused);

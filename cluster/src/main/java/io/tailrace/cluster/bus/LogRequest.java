@@ -33,6 +33,6 @@ public sealed interface LogRequest<R>
                 DescribeSegments,
                 ReadForUpload,
                 FindCleanable,
-                TakeInCleaned,
+                SwapInCleaned,
                 FoundCorrupt,
                 MoveLogs {}

@@ -21,9 +21,9 @@ public record PartitionKey(Uuid topicId, String topic, int partition) {
     }
 
     /**
-     * Returns the shard that owns a partition on a node with {@code shardCount} shards, in [0, shardCount). By name:
-     * all incarnations of a topic share a directory, and so must share the thread that writes to it. Neighbouring
-     * partitions go to neighbouring shards, so that a topic is spread evenly however few its partitions are.
+     * Returns the shard that owns a partition, in [0, shardCount). It hashes the topic's name rather than its id,
+     * because a recreated topic uses the same directory and so must be written by the same thread. Consecutive
+     * partitions go to consecutive shards, so that even a topic with few partitions is spread evenly.
      */
     public static int shard(String topic, int partition, int shardCount) {
         return Math.floorMod(topic.hashCode() + partition, shardCount);

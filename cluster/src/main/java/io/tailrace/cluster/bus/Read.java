@@ -8,19 +8,20 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads batches, and waits until the gate opens or {@code deadlineMs} has passed. Waiting needs neither a timer nor
- * polling, because the append that supplies the bytes completes the read.
+ * Asks a shard for batches. The shard waits until the fetch has its {@code minBytes}, which opens the {@link ReadGate},
+ * or until {@code deadlineMs}. Waiting needs neither a timer nor polling, because the append that supplies the bytes
+ * completes the read.
  *
  * <p>Batches are returned whole, so the first one may begin before the requested offset. An error, a diverging epoch or
  * a gate that another shard has opened ends the wait at once.
  *
  * @param deadlineMs in epoch milliseconds; in the past for a read that does not wait
- * @param gate shared by all shards of one fetch
- * @param budget shared by all shards of one fetch
+ * @param gate counts the available bytes of all shards of one fetch towards {@code minBytes}
+ * @param budget the {@code maxBytes} that all shards of one fetch share
  * @param follower the replica that reads; null for a consumer
  * @param fromAnyReplica true if a follower may serve the read, up to its high watermark (KIP-392)
- * @param acceptsDelay true if the reader repeats a read that returns no records although there are some, as Kafka's
- *     consumers do. Other readers wait longer for the remote store, and then get an error
+ * @param acceptsDelay true if the reader tolerates an empty response while records are still being loaded, and simply
+ *     fetches again, as Kafka's consumers do. Other readers wait longer for the remote store, and then get an error
  */
 public record Read(
         Isolation isolation,
@@ -33,12 +34,12 @@ public record Read(
         boolean acceptsDelay)
         implements LogRequest<Read.Reply> {
 
-    /** Returns a copy with other parts. */
+    /** Returns a copy of this read for a different list of partitions. */
     public Read of(List<Part> others) {
         return new Read(isolation, deadlineMs, gate, budget, others, follower, fromAnyReplica, acceptsDelay);
     }
 
-    /** Returns true if a follower reads in a session. */
+    /** Returns true if the reader is a follower that uses an incremental fetch session. */
     public boolean isInSession() {
         return follower != null && follower.fetch() != null;
     }
@@ -51,8 +52,9 @@ public record Read(
     /**
      * The follower that fetches. Its offsets report how much it has written and synced.
      *
-     * @param fetch identifies the fetch in the follower's session; null without a session. In a session the parts are
-     *     only the changed positions, the reply has all new data, and every shard is asked
+     * @param fetch identifies the fetch in the follower's session; null without a session. In a session, the request
+     *     lists only the partitions whose fetch position has changed. It goes to every shard, and the reply covers all
+     *     partitions of the session that have new data
      */
     public record Follower(int nodeId, long brokerEpoch, @Nullable FetchNumber fetch) {
 
@@ -61,7 +63,7 @@ public record Read(
     }
 
     /**
-     * @param maxBytes the maximum size of the records; {@link #HELD_BACK} for none, not even a first batch
+     * @param maxBytes the maximum size of the records; {@link #THROTTLED} for no records at all
      * @param leaderEpoch the epoch that the reader expects, or -1
      * @param lastFetchedEpoch the epoch of the reader's last record, for the divergence check (KIP-595), or -1
      * @param logStartOffset a follower's log start offset, or -1 for a consumer. If the leader's log starts later, the
@@ -80,12 +82,12 @@ public record Read(
             long syncedOffset) {
 
         /**
-         * The {@code maxBytes} of a throttled partition. The position is recorded and the offsets are returned, but no
-         * records.
+         * The value of {@code maxBytes} for a partition whose replication is throttled. The leader records the
+         * follower's progress and returns its offsets, but no records.
          */
-        public static final int HELD_BACK = -1;
+        public static final int THROTTLED = -1;
 
-        /** Creates the part of a follower that has synced its whole log. */
+        /** Creates the request for one partition from a follower that has synced its whole log. */
         public Part(
                 PartitionKey partition,
                 long fetchOffset,
@@ -105,23 +107,24 @@ public record Read(
                     fetchOffset);
         }
 
-        /** Creates a consumer's part. */
+        /** Creates the request for one partition from a consumer. */
         public Part(PartitionKey partition, long fetchOffset, int maxBytes, int leaderEpoch, int lastFetchedEpoch) {
             this(partition, fetchOffset, maxBytes, leaderEpoch, lastFetchedEpoch, -1, -1);
         }
 
-        public boolean isHeldBack() {
-            return maxBytes == HELD_BACK;
+        public boolean isThrottled() {
+            return maxBytes == THROTTLED;
         }
     }
 
     /**
-     * One result per part, in order.
+     * One result per requested partition, in order.
      *
-     * @param told in a session, the parts that the results belong to. Empty outside of one; null if the session is unknown and
-     *     the follower must start a new one
+     * @param answered in a follower's fetch session, the partition and position that each result answers, which may
+     *     come from an earlier fetch. Empty without a session. Null if the session is unknown and the follower must
+     *     start a new one
      */
-    public record Reply(List<Result> results, @Nullable List<Part> told) {
+    public record Reply(List<Result> results, @Nullable List<Part> answered) {
 
         public Reply(List<Result> results) {
             this(results, List.of());

@@ -6,7 +6,10 @@ import io.tailrace.log.txn.AbortedTransaction;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Asks a leader for the batches of one object: of one segment, and below the last stable offset. */
+/**
+ * Asks a leader for the batches to upload to the remote store as one object. They all come from one segment, and lie
+ * below the last stable offset.
+ */
 public record ReadForUpload(PartitionKey partition, int leaderEpoch, long fromOffset, long toExclusive, int maxBytes)
         implements LogRequest<ReadForUpload.Reply> {
     /**

@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>Each shard adds the bytes that it could return. The shard that reaches the threshold opens the gate and responds.
  * The caller then releases the other shards ({@link ReleaseRead}). Bytes are counted once, when a shard first sees
- * them. So a gate may open early after a truncation, but never late.
+ * them. So after a truncation the fetch may be answered with fewer than {@code minBytes}, but it never waits too long.
  *
  * <p>Thread-safe. An open gate stays open.
  */
@@ -21,12 +21,17 @@ public final class ReadGate {
         this.missingBytes = new AtomicLong(minBytes);
     }
 
-    /** Counts bytes that became available; true if the gate is open now. */
+    /**
+     * Counts bytes that have become available to the fetch. Returns true if the fetch now has its {@code minBytes} and
+     * should be answered.
+     */
     public boolean add(long bytes) {
         return (bytes == 0 ? missingBytes.get() : missingBytes.addAndGet(-bytes)) <= 0;
     }
 
-    /** Opens the gate regardless of the byte count, because an error or a divergence must reach the reader at once. */
+    /**
+     * Ends the fetch's wait for {@code minBytes}, because an error or a diverging epoch must reach the reader at once.
+     */
     public void open() {
         missingBytes.set(Long.MIN_VALUE / 2);
     }

@@ -2,8 +2,8 @@
 package io.tailrace.cluster.bus;
 
 /**
- * Makes a shard answer the {@link Read} that waits at this gate now, with the records that it has. The reply is empty and
- * immediate. A gate without a waiting read is no error.
+ * Makes a shard answer a waiting {@link Read} now, with the records that it has. The read is identified by its
+ * {@link ReadGate}. The shard replies to this request at once, even if no such read is waiting.
  */
 public record ReleaseRead(ReadGate gate) implements LogRequest<ReleaseRead.Reply> {
 

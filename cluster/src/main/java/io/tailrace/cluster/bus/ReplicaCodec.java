@@ -45,7 +45,7 @@ public final class ReplicaCodec {
     private static final byte FETCHED = 6;
     private static final byte RELEASE = 3;
     private static final byte INCREMENTAL_FETCH = 7;
-    private static final byte NEWS = 8;
+    private static final byte IN_SESSION = 8;
     private static final byte UNKNOWN_SESSION = 9;
     private static final byte FETCH_UNSYNCED = 10;
 
@@ -75,7 +75,7 @@ public final class ReplicaCodec {
             case ReplicaMessage.Fetched it ->
                 switch (it.outcome()) {
                     case WITHOUT_SESSION -> 5 + it.results().size() * RESULT_BYTES;
-                    case NEWS -> 5 + it.results().size() * (PART_BYTES + RESULT_BYTES);
+                    case IN_SESSION -> 5 + it.results().size() * (PART_BYTES + RESULT_BYTES);
                     case UNKNOWN, NONE -> 1;
                 };
             case ReplicaMessage.Release it -> 5;
@@ -127,8 +127,8 @@ public final class ReplicaCodec {
                         bytes.put(FETCHED).putInt(it.results().size());
                         it.results().forEach(result -> put(bytes, result));
                     }
-                    case NEWS -> {
-                        bytes.put(NEWS).putInt(it.results().size());
+                    case IN_SESSION -> {
+                        bytes.put(IN_SESSION).putInt(it.results().size());
                         for (int i = 0; i < it.results().size(); i++) {
                             put(bytes, it.parts().get(i));
                             put(bytes, it.results().get(i));
@@ -205,7 +205,7 @@ public final class ReplicaCodec {
             return switch (kind) {
                 case FETCH, INCREMENTAL_FETCH -> fetch(bytes, kind == INCREMENTAL_FETCH);
                 case FETCH_UNSYNCED -> unsyncedFetch(bytes);
-                case FETCHED, NEWS -> fetched(bytes, kind == NEWS);
+                case FETCHED, IN_SESSION -> fetched(bytes, kind == IN_SESSION);
                 case UNKNOWN_SESSION -> new ReplicaMessage.Fetched(CopySession.Outcome.UNKNOWN, List.of(), List.of());
                 case RELEASE -> new ReplicaMessage.Release(bytes.getInt());
                 default -> throw new IllegalArgumentException("a replica message of kind " + kind + " is not known");
@@ -267,21 +267,22 @@ public final class ReplicaCodec {
         return new ReplicaMessage.Fetch(follower, brokerEpoch, maxWaitMs, maxBytes, number, parts);
     }
 
-    private static ReplicaMessage.Fetched fetched(ByteBuffer bytes, boolean isNews) {
-        int bytesEach = isNews ? PART_BYTES + RESULT_BYTES : RESULT_BYTES;
+    private static ReplicaMessage.Fetched fetched(ByteBuffer bytes, boolean isInSession) {
+        int bytesEach = isInSession ? PART_BYTES + RESULT_BYTES : RESULT_BYTES;
         int count = count(bytes, bytesEach);
         ByteBuffer records = bytes.slice(bytes.position() + count * bytesEach, bytes.remaining() - count * bytesEach);
-        List<ReplicaMessage.Part> parts = new ArrayList<>(isNews ? count : 0);
+        List<ReplicaMessage.Part> parts = new ArrayList<>(isInSession ? count : 0);
         List<ReplicaMessage.Result> results = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            if (isNews) {
+            if (isInSession) {
                 Uuid topicId = new Uuid(bytes.getLong(), bytes.getLong());
                 parts.add(new ReplicaMessage.Part(topicId, bytes.getInt(), position(bytes), -1));
             }
             results.add(result(bytes, records));
         }
         bytes.position(bytes.position() + records.position());
-        CopySession.Outcome outcome = isNews ? CopySession.Outcome.NEWS : CopySession.Outcome.WITHOUT_SESSION;
+        CopySession.Outcome outcome =
+                isInSession ? CopySession.Outcome.IN_SESSION : CopySession.Outcome.WITHOUT_SESSION;
         return new ReplicaMessage.Fetched(outcome, parts, results);
     }
 

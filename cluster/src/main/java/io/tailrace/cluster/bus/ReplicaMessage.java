@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
 public sealed interface ReplicaMessage {
 
     /**
-     * A follower fetches all partitions that it copies from one node, or in a session only those with a new position.
-     * Answered by {@link Fetched}, at the latest after {@code maxWaitMs}.
+     * A follower's fetch request to one leader. It lists all partitions that the follower replicates from that leader
+     * or, within a session, only those whose fetch position has changed. The leader answers with {@link Fetched}, at
+     * the latest after {@code maxWaitMs}.
      *
-     * @param followerId the node that asks
      * @param brokerEpoch the follower's current broker epoch
-     * @param maxBytes of all records together; a first batch may be larger
-     * @param number of the fetch in a session; null if the follower keeps none
+     * @param maxBytes the limit for all records together; a first batch may be larger
+     * @param number the session id and sequence number; null if the follower uses no session
      */
     record Fetch(
             int followerId,
@@ -37,9 +37,9 @@ public sealed interface ReplicaMessage {
     /**
      * The leader's response to a {@link Fetch}.
      *
-     * @param outcome WITHOUT_SESSION: one result per part of the fetch, in order. NEWS: one result per entry of
+     * @param outcome WITHOUT_SESSION: one result per part of the fetch, in order. IN_SESSION: one result per entry of
      *     {@code parts}. UNKNOWN: no results, and the follower must start a new session
-     * @param parts the positions that the results answer, from this or an earlier fetch of the session; empty for
+     * @param parts the fetch positions that the results answer, from this or an earlier fetch of the session; empty for
      *     WITHOUT_SESSION
      */
     record Fetched(CopySession.Outcome outcome, List<Part> parts, List<Result> results) implements ReplicaMessage {

@@ -41,17 +41,18 @@ public sealed interface ShareCall<R> {
             implements ShareCall<Fetched> {}
 
     /**
-     * @param lockMs how long the member may hold the records
-     * @param handouts only for partitions with records or an error
+     * @param lockMs the duration of the acquisition lock on the returned records
+     * @param handouts the results of the partitions that have records or an error
      */
     record Fetched(int lockMs, List<Handout> handouts) {}
 
     /**
-     * The result of a fetch for one partition.
+     * The result of a share fetch for one partition.
      *
-     * @param partition its index in the request
-     * @param found the receiver of the reply must release these records exactly once
-     * @param from the first byte in {@code found} to send; {@code to} is the exclusive end
+     * @param partition the partition's index in the request's list
+     * @param found the batches that were read; the receiver of the reply must release them exactly once
+     * @param from the position in {@code found} of the first byte to send
+     * @param to the position after the last byte to send
      */
     record Handout(
             int partition, Errors error, LogRead.Records found, int from, int to, List<AcquiredRecords> acquired) {
@@ -65,9 +66,10 @@ public sealed interface ShareCall<R> {
     record EndWaiting(String groupId, String memberId) implements ShareCall<Done> {}
 
     /** Acknowledges records that a member holds. The acknowledgements of each partition apply atomically. */
-    record Acknowledge(String groupId, String memberId, List<Said> said) implements ShareCall<Acknowledged> {}
+    record Acknowledge(String groupId, String memberId, List<PartitionAcks> partitions)
+            implements ShareCall<Acknowledged> {}
 
-    record Said(PartitionKey partition, List<Acknowledgement> acknowledgements) {}
+    record PartitionAcks(PartitionKey partition, List<Acknowledgement> acknowledgements) {}
 
     /** Sent when the acknowledgements are durable. Has one error for each partition, in order. */
     record Acknowledged(int lockMs, List<Errors> errors) {}

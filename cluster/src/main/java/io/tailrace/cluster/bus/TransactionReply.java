@@ -14,7 +14,10 @@ public sealed interface TransactionReply {
     /** The coordinator could not answer: it is on another node, loading or unreachable, or its write failed. */
     record Refused(Errors error) implements TransactionReply {}
 
-    /** Maps the answer, which must have this class, or the error. */
+    /**
+     * Converts this reply: applies {@code answered} to the coordinator's answer, which must be of class {@code kind},
+     * or {@code refused} to the error.
+     */
     default <A extends TransactionAnswer, T> T map(
             Class<A> kind, Function<A, T> answered, Function<Errors, T> refused) {
         return switch (this) {

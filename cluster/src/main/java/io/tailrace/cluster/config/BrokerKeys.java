@@ -19,10 +19,12 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives the broker keys that only supply defaults for topic and group keys from the definitions of those keys.
+ * Generates the definitions of broker keys that only supply the default of a topic or group key, such as
+ * {@code log.retention.ms} for {@code retention.ms}. Kafka calls these broker keys synonyms.
  *
- * <p>A single synonym inherits the key's type, default and allowed values. Of several synonyms (hours, minutes,
- * milliseconds) only the last has a default, in its own unit; an unset synonym falls through to the next.
+ * <p>A single synonym gets the type, default and allowed values of its topic or group key. If there are several
+ * (milliseconds, minutes, hours), only the last has a default, in its own unit, and an unset synonym falls through to
+ * the next.
  */
 public final class BrokerKeys {
 
@@ -67,13 +69,19 @@ public final class BrokerKeys {
         return SYNONYMS.getOrDefault(name, List.of(name));
     }
 
-    /** Adds the defaults of topic keys to a broker's other keys; a name that {@code broker} defines already is left as it is. */
+    /**
+     * Adds the broker keys that supply the defaults of topic keys, such as {@code log.retention.ms}, to {@code broker}.
+     * Keys that it already defines are left unchanged.
+     */
     public static ConfigDef defineTopicDefaults(ConfigDef broker) {
         define(broker, TopicConfigs.SCHEMA, "topic");
         return broker;
     }
 
-    /** Adds the defaults of group keys, as {@link #defineTopicDefaults}. */
+    /**
+     * Adds the broker keys that supply the defaults of group keys to {@code broker}. Keys that it already defines are
+     * left unchanged.
+     */
     public static ConfigDef defineGroupDefaults(ConfigDef broker) {
         define(broker, GroupConfigs.SCHEMA, "group");
         return broker;
@@ -145,8 +153,8 @@ public final class BrokerKeys {
     }
 
     /**
-     * Returns the topic key's validator if it applies unchanged. Otherwise wraps it, to convert the unit and accept an
-     * unset value.
+     * Returns the validator of a broker key that supplies a topic key's default. If {@code asIs} is true, that is the
+     * topic key's own validator. Otherwise it is a wrapper that converts the unit first, and accepts an unset value.
      */
     private static @Nullable Validator allowing(boolean asIs, @Nullable Validator topic, BrokerSynonym synonym) {
         if (asIs || topic == null) {

@@ -6,10 +6,10 @@ import java.util.concurrent.TimeUnit;
 /**
  * A broker key whose value is the default of a topic or group key.
  *
- * <p>One topic key may have several, in order of precedence: {@code retention.ms} takes the first of {@code log.retention.ms}, {@code
- * log.retention.minutes} and {@code log.retention.hours} that is set.
+ * <p>One topic key may have several, in order of precedence: {@code retention.ms} takes the first of
+ * {@code log.retention.ms}, {@code log.retention.minutes} and {@code log.retention.hours} that is set.
  *
- * @param unit what one unit of the broker key's value is worth in the topic key's unit
+ * @param unit the conversion from the broker key's unit to the topic key's
  */
 public record BrokerSynonym(String name, Unit unit) {
 

@@ -13,8 +13,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Describes the settings of each kind of resource for DescribeConfigs: every key, whether set or not.
  *
- * <p>Tools expect one quirk of Kafka: if a key has several broker synonyms, the list starts with the first one by its main name.
- * So {@code retention.ms} with only {@code log.retention.hours} set has the right value, no synonyms, and counts as a default.
+ * <p>This copies a quirk of Kafka that tools expect. If a key has several broker synonyms, their list starts at the
+ * first entry that has the main synonym's name, such as {@code log.retention.ms}, and is empty without one. So
+ * {@code retention.ms} with only {@code log.retention.hours} set has the right value, no synonyms, and counts as a
+ * default.
  */
 public final class ConfigDescriptions {
 

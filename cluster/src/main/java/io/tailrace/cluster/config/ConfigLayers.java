@@ -10,16 +10,16 @@ import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sources of a setting, in order of precedence: this node's dynamic settings, cluster-wide dynamic settings, the node's
- * properties file, the default. A setting on a topic or group overrides them all.
+ * The sources of a setting, in order of precedence: this node's dynamic settings, cluster-wide dynamic settings, the
+ * node's properties file, the default. A setting on a topic or group overrides them all.
  *
- * <p>Some settings have several names (milliseconds, minutes, hours). All names are looked up in one layer, in their order of
- * precedence, before the next layer.
+ * <p>Some settings have several names (milliseconds, minutes, hours). All names are looked up in one layer, in their
+ * order of precedence, before the next layer.
  *
- * @param broker the keys a node knows
+ * @param broker the definitions of all broker keys
  * @param dynamic set on this node at run time
  * @param dynamicDefaults set for all nodes at run time
- * @param statics from this node's properties, only what the operator wrote
+ * @param statics the settings in this node's properties file, without defaults
  */
 public record ConfigLayers(
         ConfigSchema broker,
@@ -27,7 +27,10 @@ public record ConfigLayers(
         Map<String, String> dynamicDefaults,
         Map<String, String> statics) {
 
-    /** Returns the layers of one node, with the dynamic settings of an image. */
+    /**
+     * Returns the configuration sources of one node: its properties file, and the dynamic settings in the metadata
+     * image.
+     */
     public static ConfigLayers of(ClusterImage image, int nodeId, ConfigSchema broker, Map<String, String> statics) {
         return new ConfigLayers(
                 broker,
@@ -36,7 +39,7 @@ public record ConfigLayers(
                 statics);
     }
 
-    /** Returns the layers of a node without dynamic settings. */
+    /** Returns the configuration sources of a node that has only its properties file, and no dynamic settings. */
     public static ConfigLayers ofStatics(ConfigSchema broker, Map<String, String> statics) {
         return new ConfigLayers(broker, Map.of(), Map.of(), statics);
     }

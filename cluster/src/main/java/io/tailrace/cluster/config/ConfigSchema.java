@@ -55,8 +55,8 @@ public final class ConfigSchema {
     }
 
     /**
-     * Returns all keys except internal ones, sorted by name. Internal keys are those for tests and those that Kafka
-     * lacks, because a tool that copies all settings to Kafka would fail on an unknown key.
+     * Returns all keys except internal ones, sorted by name. Keys for tests are internal. So are keys that Apache Kafka
+     * does not have, because a tool that copies all described settings to Kafka would fail on them.
      */
     public List<ConfigKey> publicKeys() {
         return visibleKeys(Set.of());

@@ -45,7 +45,11 @@ final class GroupConfigRules {
         return Outcome.ok();
     }
 
-    /** {@code consumer.session.timeout.ms} must lie between {@code group.consumer.min.} and {@code group.consumer.max.session.timeout.ms}. */
+    /**
+     * Checks a group setting against the broker's minimum and maximum for it. For example,
+     * {@code consumer.session.timeout.ms} must lie between {@code group.consumer.min.session.timeout.ms} and
+     * {@code group.consumer.max.session.timeout.ms}.
+     */
     private static Outcome withinLimits(ConfigLayers node, String name, String text) {
         int dot = name.indexOf('.');
         String kind = "group." + name.substring(0, dot);

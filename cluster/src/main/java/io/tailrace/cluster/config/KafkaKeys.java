@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * All broker keys of Apache Kafka 4.4, including those without effect here, with their types and bounds and whether
- * they are dynamic. So tools and files that set them keep working. The keys have no defaults.
+ * they are dynamic. They are all accepted, so that tools and files that set them keep working. The keys have no
+ * defaults.
  *
  * <p>A key with a listener prefix, {@code listener.name.NAME.KEY}, is validated like the plain key.
  */

@@ -15,7 +15,7 @@ import org.apache.kafka.common.config.TopicConfig;
  *
  * @param total the retention of the whole log
  * @param local the retention of uploaded segments on the nodes
- * @param upload selects the segments that are due for upload, as if it deleted them
+ * @param upload the age and size limits beyond which a segment is uploaded; they are evaluated like retention limits
  * @param isCopyDisabled true if nothing more is uploaded
  */
 public record RemoteStorageConfig(
@@ -54,7 +54,10 @@ public record RemoteStorageConfig(
         return one < 0 || other < 0 ? Math.max(one, other) : Math.min(one, other);
     }
 
-    /** Returns the configuration of the local log. It is not compacted, even if the node's default changes to that. */
+    /**
+     * Returns the configuration of a tiered partition's local log, which uses the local retention limits. Compaction is
+     * always off, even if the broker's default cleanup policy changes to {@code compact}.
+     */
     public LogConfig localLog(LogConfig log) {
         CompactionConfig compaction = log.compaction();
         return new LogConfig(
@@ -72,7 +75,10 @@ public record RemoteStorageConfig(
                 log.replication());
     }
 
-    /** Returns why a topic with these valid values cannot be tiered. */
+    /**
+     * Returns the reason why a topic with these settings cannot use tiered storage, or empty if it can. Each value must
+     * already be valid by itself.
+     */
     static Optional<String> defect(ConfigLayers layers, Map<String, String> overrides) {
         if (layers.statics().getOrDefault(STORE_KEY, "").isBlank()) {
             return Optional.of("remote.storage.enable must be false: set " + STORE_KEY + " on all nodes first");

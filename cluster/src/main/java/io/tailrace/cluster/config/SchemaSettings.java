@@ -74,7 +74,10 @@ public enum SchemaSettings {
         return named == null ? Strategy.TOPIC_NAME : named;
     }
 
-    /** Returns a copy with these settings. They are internal: Kafka lacks them, so topics report them only where they are set. */
+    /**
+     * Returns a copy of {@code others} with the schema validation keys added. They are defined as internal because
+     * Apache Kafka does not have them, so DescribeConfigs lists them only where they are set.
+     */
     static ConfigDef addTo(ConfigDef others) {
         ConfigDef all = new ConfigDef(others);
         for (SchemaSettings it : values()) {

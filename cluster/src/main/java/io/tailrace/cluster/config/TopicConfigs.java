@@ -90,7 +90,7 @@ public final class TopicConfigs {
     /**
      * Returns the effective log configuration of a topic: its overrides on top of the node's settings.
      *
-     * @param layers those of the node that hosts the log
+     * @param layers the broker configuration of the node that hosts the log
      */
     public static LogConfig logConfig(ConfigLayers layers, Map<String, String> overrides) {
         Map<String, String> settings = new HashMap<>();

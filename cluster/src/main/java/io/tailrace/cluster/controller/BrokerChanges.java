@@ -25,11 +25,13 @@ import org.apache.kafka.common.protocol.Errors;
  * Handles the requests that nodes make for themselves: registration, fencing and producer ids.
  *
  * <p>A broker epoch is the version of the image that the registration produces, so it grows with each start of a node.
- * A second process may not register under the id of a running node. There are two exceptions, in which the earlier
- * process must be dead. One is the controller's own node, whose process holds the lock on the data. The other is a node
- * that never reached this controller, once another process has its directory ({@link Incarnation}).
+ * A second process may not register under the id of an unfenced node, unless the earlier process must be dead. That is
+ * certain in two cases. One is the controller's own node, because the running process holds the lock on its data
+ * directory. The other is a node that has never sent a heartbeat to this controller, if the new process has the same
+ * data directory ({@link Incarnation}).
  *
- * <p>A node leaves the ISR and the ELR after an unclean shutdown, which its stored broker epoch reveals (KIP-966).
+ * <p>A node leaves the ISR and the ELR after an unclean shutdown, which the controller detects because the node does
+ * not report its previous broker epoch (KIP-966).
  */
 public final class BrokerChanges {
 
@@ -125,7 +127,8 @@ public final class BrokerChanges {
     ControllerReply unregister(UnregisterBroker request, Draft draft) {
         BrokerImage broker = draft.image().brokers().get(request.nodeId());
         if (broker == null && !ScalingNodes.isStaying(request.nodeId(), draft.image())) {
-            return new Done(Outcome.ok()); // the controller has already unregistered the drained node
+            // The node was decommissioned, and the controller has already unregistered it.
+            return new Done(Outcome.ok());
         }
         if (broker == null) {
             return new Done(Outcome.refused(

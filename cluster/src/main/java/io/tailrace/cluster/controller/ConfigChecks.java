@@ -19,7 +19,7 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
 
     private static final String SCHEMAS_TOPIC = "_schemas";
 
-    /** @param overrides all that would be set on the target after the change */
+    /** @param overrides all settings that the resource would have after the change */
     Outcome check(ConfigTarget target, Map<String, String> overrides, ClusterImage image) {
         Outcome values = policy.check(target, overrides);
         if (!values.isOk() || target.kind() != ConfigTarget.Kind.TOPIC) {

@@ -166,7 +166,8 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
         if (!lead) {
             abandon("Another node now leads the metadata log.", effects);
         } else if (it.term() > term) {
-            // A paused leader can win the next election without noticing that it had lost the role.
+            // A leader that was paused can win the next election without noticing that it had lost the role. Its
+            // uncommitted decisions from the old term must still be discarded.
             abandon("The metadata log has had an election.", effects);
         }
         publish(committed.withController(it.leaderId()), effects);
@@ -176,7 +177,8 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
             discardDraft();
             decisions.begin(committed, nowMs);
             if (predecessor != NO_NODE) {
-                decisions.suspect(predecessor, nowMs); // the previous leader may have been replaced because it hangs
+                // Shorten the previous leader's session, because it may have lost the election by hanging.
+                decisions.suspect(predecessor, nowMs);
             }
             form(effects);
         }
@@ -186,8 +188,8 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
     private void form(List<ControllerEffect> effects) {
         List<MetadataRecord> restored = config.restored();
         if (committed.version() < restored.size()) {
-            // The records from the backup may span several log entries. The image version is the number that an earlier
-            // leader has already written.
+            // The metadata from the backup may take several log entries, and an earlier leader may have written some of
+            // them. The image version is the number of records written so far, so continue there.
             Draft rest = new Draft(drafted);
             rest.emitEach(restored.subList((int) committed.version(), restored.size()));
             drafted = rest.image();
@@ -237,7 +239,7 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
             reply(outbox.settled(), effects);
             flush(effects);
             if (drafted.version() == committed.version()) {
-                drafted = committed; // equal content, so keep only one copy
+                drafted = committed; // both images have the same content, so keep only one in memory
             }
         } else {
             drafted = committed;

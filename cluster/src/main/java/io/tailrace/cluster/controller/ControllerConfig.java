@@ -13,8 +13,9 @@ import org.apache.kafka.common.Uuid;
  *
  * @param nodeId the node that it runs on
  * @param clusterId the cluster that the node's data belongs to; becomes the id of a cluster that is yet to be formed
- * @param features what this program supports, by feature name
- * @param incarnationId of this process: another one under this node's id is a second process; empty to skip the check
+ * @param features the feature levels that this release supports, by feature name
+ * @param incarnationId the id of this process. A registration with this node's id and another incarnation id is
+ *     rejected as a duplicate; empty skips that check
  * @param internalTopics the intended settings of the coordinators' topics; the controller does not create them, but
  *     adds replicas that are missing
  * @param restored the first records of a cluster that is restored from a backup; else empty
@@ -60,7 +61,7 @@ public record ControllerConfig(
                 incarnationId,
                 liveness,
                 internalTopics,
-                new Scaling(Scaling.USUAL_DISK_MAX_PERCENT, Scaling.USUAL_SHUTDOWN_WAIT_MS));
+                new Scaling(Scaling.DEFAULT_DISK_MAX_PERCENT, Scaling.DEFAULT_SHUTDOWN_WAIT_MS));
     }
 
     /** Uses Kafka's default timeouts, and skips the incarnation check. */
@@ -109,17 +110,17 @@ public record ControllerConfig(
      * The timeouts for fencing nodes, and the schedule for rebalancing leaders.
      *
      * @param sessionTimeoutMs {@code broker.session.timeout.ms}: a node that is silent for so long is fenced
-     * @param suspicionMs how long a node may be silent once it is suspected: longer than the heartbeat interval, and at
-     *     most the session timeout
+     * @param suspicionMs the shorter session timeout of a node that the cluster's membership service reports as lost.
+     *     It is longer than the heartbeat interval
      * @param rebalance {@code auto.leader.rebalance.enable}
      * @param rebalanceIntervalMs {@code leader.imbalance.check.interval.seconds}
-     * @param replacementMs {@code node.replacement.ms}: the replicas of a node that is away for so long are replaced; 0
-     *     for never
+     * @param replacementMs {@code node.replacement.ms}: the replicas of a node that is down for so long are moved to
+     *     other nodes; 0 for never
      */
     public record Liveness(
             long sessionTimeoutMs, long suspicionMs, boolean rebalance, long rebalanceIntervalMs, long replacementMs) {
 
-        /** Disables the replacement of nodes. */
+        /** Creates settings with which the replicas of a failed node are never moved to other nodes automatically. */
         public Liveness(long sessionTimeoutMs, long suspicionMs, boolean rebalance, long rebalanceIntervalMs) {
             this(sessionTimeoutMs, suspicionMs, rebalance, rebalanceIntervalMs, 0);
         }
@@ -129,16 +130,16 @@ public record ControllerConfig(
      * The limits for replica moves and controlled shutdowns.
      *
      * @param diskMaxPercent moves fill a node's disks up to this percentage ({@code replica.move.disk.max.percent})
-     * @param shutdownWaitMs how long a stopping node waits for partitions that need it
-     *     ({@code controlled.shutdown.wait.ms})
+     * @param shutdownWaitMs the maximum time that a controlled shutdown is delayed while partitions would fall below
+     *     {@code min.insync.replicas} without the node ({@code controlled.shutdown.wait.ms})
      */
     public record Scaling(int diskMaxPercent, long shutdownWaitMs) {
 
         /** The default of {@code replica.move.disk.max.percent}. */
-        public static final int USUAL_DISK_MAX_PERCENT = 85;
+        public static final int DEFAULT_DISK_MAX_PERCENT = 85;
 
         /** The default of {@code controlled.shutdown.wait.ms}. */
-        public static final long USUAL_SHUTDOWN_WAIT_MS = 30_000;
+        public static final long DEFAULT_SHUTDOWN_WAIT_MS = 30_000;
     }
 
     /**

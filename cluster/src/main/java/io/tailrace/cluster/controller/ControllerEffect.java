@@ -17,7 +17,8 @@ public sealed interface ControllerEffect {
     /**
      * Answer a request.
      *
-     * @param version of the image that includes the reply's changes; a node with an older image must wait
+     * @param version the version of the metadata image that includes the request's changes. The node that forwarded the
+     *     request must apply this version before it responds to its client
      */
     record Reply(long requestId, ControllerReply reply, long version) implements ControllerEffect {}
 
@@ -28,7 +29,10 @@ public sealed interface ControllerEffect {
      */
     record Publish(LogPosition position, ClusterImage image) implements ControllerEffect {}
 
-    /** Give up leading the log, if it still leads: an append failed, and only another election can settle its outcome. */
+    /**
+     * Give up the leadership of the metadata log, if this node still has it. An append has failed, and only a new
+     * election can determine whether its entry was committed.
+     */
     record Resign(String reason) implements ControllerEffect {}
 
     /** Stop this node, because the metadata log is inconsistent or unreadable. This is the last effect. */

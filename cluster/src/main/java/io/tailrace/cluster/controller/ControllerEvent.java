@@ -30,8 +30,8 @@ public sealed interface ControllerEvent {
     record Ticked() implements ControllerEvent {}
 
     /**
-     * The membership service has lost a node. This is only a hint: it shortens the node's session, but does not fence
-     * it.
+     * The cluster's membership service (the failure detector of the event bus) reports a node as lost. This is only a
+     * hint: the controller shortens the node's session timeout, but does not fence it yet.
      */
     record Suspected(int nodeId) implements ControllerEvent {}
 
@@ -41,7 +41,9 @@ public sealed interface ControllerEvent {
      */
     record Ended(int nodeId) implements ControllerEvent {}
 
-    /** An entry is committed, on whichever node it was written; in log order, each once. */
+    /**
+     * An entry of the metadata log is committed, whichever node wrote it. Each entry is reported once, in log order.
+     */
     record Committed(LogPosition position, byte[] entry) implements ControllerEvent {}
 
     /** The log starts with this {@code ImageSnapshot}, which replaces all earlier state. */

@@ -95,11 +95,11 @@ final class Decisions {
         replicas = new ReplicaMoves(config, index, reassignments, moves, loads, stopping);
     }
 
-    /** Discards all state of uncommitted decisions, and returns to this image. */
+    /** Discards everything that was derived from uncommitted decisions, and continues from this committed image. */
     void reset(ClusterImage image) {
         names.reset(image.topics().keySet());
         moves.reset();
-        replicas.wake();
+        replicas.restartPass();
     }
 
     /** Called when this node becomes the controller. */
@@ -129,7 +129,7 @@ final class Decisions {
         scaling.tick(nowMs, draft);
         internalTopics.proceed(draft);
         replicas.proceed(draft);
-        meter.look(nowMs, draft.image(), replicas.isBlocked(), slowCopies.count());
+        meter.update(nowMs, draft.image(), replicas.isBlocked(), slowCopies.count());
     }
 
     List<FeatureChanged> initialFeatures() {
@@ -156,7 +156,7 @@ final class Decisions {
                 replicas.leaveToOperator(it, reply, draft);
                 yield reply;
             }
-            case ListReassignments it -> ReassignmentChanges.list(it, draft.image(), replicas.own());
+            case ListReassignments it -> ReassignmentChanges.list(it, draft.image(), replicas.automatic());
             case RegisterBroker it -> register(it, nowMs, draft);
             case UnregisterBroker it -> {
                 forget(it.nodeId());
@@ -200,7 +200,10 @@ final class Decisions {
         return reply;
     }
 
-    /** Records the load in a heartbeat, and adds the progress of moves to the reply. */
+    /**
+     * Records the disk usage that a node reports in its heartbeat, and adds the progress of the automatic replica moves
+     * to the reply.
+     */
     private HeartbeatTaken onHeartbeat(int node, NodeLoad load, HeartbeatTaken reply, long nowMs, Draft draft) {
         boolean isKnown = loads.heard(node, load, draft.image());
         return new HeartbeatTaken(
@@ -220,8 +223,8 @@ final class Decisions {
     }
 
     /**
-     * Continues the replica moves if the request changed anything, because a node may have returned or a replica caught
-     * up.
+     * Starts further automatic replica moves if the request has changed the metadata, because a node may have returned
+     * or a replica may have joined the ISR.
      */
     private ControllerReply continueMoves(ControllerReply reply, Draft draft) {
         if (!draft.units().isEmpty()) {
@@ -250,7 +253,7 @@ final class Decisions {
                 .map(ConfigAlteration::target)
                 .toList();
         if (request.alterations().stream().anyMatch(Decisions::setsReplicas)) {
-            replicas.wake();
+            replicas.restartPass();
         }
         ClusterImage image = draft.image();
         moves.rulesChanged(

@@ -12,15 +12,18 @@ import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Collects the records of one request, and the image that results from them. Later items of the request are decided
- * against that image.
+ * Collects the metadata records that the controller produces for one request, and the image that results from them.
+ * Later items of the request are validated against that image.
  *
- * <p>Records are grouped into units. A unit goes into one log entry, so it is atomic; different units may end up in
- * different entries.
+ * <p>Records that must be applied atomically form a <em>unit</em>. A unit always goes into one log entry; different
+ * units may end up in different entries.
  */
 public final class Draft {
 
-    /** The maximum size of a unit. A log entry is only slightly larger, and the log's buffers hold twice this size. */
+    /**
+     * The maximum encoded size of the records of one atomic change. A log entry is only slightly larger, and the
+     * metadata log's buffers hold twice this size.
+     */
     static final int MAX_UNIT_BYTES = 1 << 20;
 
     private final List<byte[]> units = new ArrayList<>();
@@ -39,7 +42,7 @@ public final class Draft {
         return units;
     }
 
-    /** Adds the records as one atomic unit. Returns an error if the unit is too large. */
+    /** Adds the records as one atomic change. Returns an error if they are too large for one log entry. */
     public Outcome emit(MetadataRecord... records) {
         return emit(List.of(records));
     }
@@ -60,7 +63,10 @@ public final class Draft {
         return Outcome.ok();
     }
 
-    /** Adds each record as a separate unit. Use it only for records that are known to be small. */
+    /**
+     * Adds the records one by one, so that they need not be committed atomically. There is no size check, so use it
+     * only for records that are known to be small.
+     */
     public void emitEach(List<? extends MetadataRecord> records) {
         for (MetadataRecord record : records) {
             units.add(MetadataRecordCodec.encode(record));

@@ -15,7 +15,10 @@ import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Handles RaiseEpochs requests, which lift leader epochs and producer ids above those of another cluster. */
+/**
+ * Handles RaiseEpochs requests. They lift leader epochs and producer ids above those in records that were imported from
+ * another cluster.
+ */
 final class EpochJumps {
     /** The highest epoch that a request may set. It leaves room for later elections. */
     private static final int MAX_EPOCH = Integer.MAX_VALUE / 2;

@@ -24,8 +24,9 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * Decides UpdateFeatures: all levels change, or none (KIP-584, KIP-1022).
  *
- * <p>A level is raised only when every node knows it. When a node of an earlier release joins or returns, levels are lowered to
- * what it knows, because clients act on the levels of any node.
+ * <p>A level is raised only if every node supports it. When a node of an earlier release joins or returns, the levels
+ * are lowered to those that it supports, because clients may read the levels from any node and then use the feature
+ * everywhere.
  */
 final class FeatureChanges {
 

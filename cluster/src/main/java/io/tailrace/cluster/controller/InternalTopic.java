@@ -24,7 +24,7 @@ public record InternalTopic(String name, int partitions, int replicationFactor, 
      * Returns the default {@code min.insync.replicas}: 2, so that no record depends on one disk. With a replication
      * factor of 2 it is 1, so that one replica may be down.
      */
-    public static int usualMinInSync(int replicationFactor) {
+    public static int defaultMinInSync(int replicationFactor) {
         return replicationFactor == 2 ? 1 : 2;
     }
 

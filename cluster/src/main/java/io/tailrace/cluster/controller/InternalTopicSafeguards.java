@@ -11,8 +11,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Gives the topics of coordinators the settings that keep their records safe, if an earlier release did not. A setting
- * with another value stays as it is. {@code ReplicaMoves} adds the replicas that are missing.
+ * Adds missing durability settings ({@code min.insync.replicas}, no unclean elections) to coordinator topics that an
+ * earlier release has created. A key that is already set is not changed. {@code ReplicaMoves} adds any missing
+ * replicas.
  */
 final class InternalTopicSafeguards {
 
@@ -24,7 +25,10 @@ final class InternalTopicSafeguards {
         this.moves = moves;
     }
 
-    /** Adds the settings that are safe to add now. Called again when replicas have caught up. */
+    /**
+     * Adds the missing durability settings to each internal topic whose ISRs are large enough for them. Called again
+     * when replicas have caught up.
+     */
     void proceed(Draft draft) {
         topics.forEach(topic -> add(topic, draft));
     }
@@ -39,7 +43,7 @@ final class InternalTopicSafeguards {
         missing.keySet().removeAll(topic.configs().keySet());
         // Wait until every ISR is large enough, or the new minimum would stop writes.
         boolean kept =
-                topic.partitions().stream().allMatch(it -> it.isr().size() >= it.leastInSync(wanted.minInSync()));
+                topic.partitions().stream().allMatch(it -> it.isr().size() >= it.effectiveMinIsr(wanted.minInSync()));
         if (!missing.isEmpty() && kept) {
             draft.emitEach(List.of(new ConfigChanged(ConfigTarget.topic(topic.name()), missing, List.of())));
             draft.image().topic(wanted.name()).ifPresent(it -> moves.rulesChanged(List.of(it), draft));

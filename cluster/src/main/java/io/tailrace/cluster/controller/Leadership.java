@@ -10,25 +10,26 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 
 /**
- * Chooses the leader, ISR and ELR of a partition when a node starts or stops, or on request. These are pure functions from one
- * {@link PartitionImage} to the next.
+ * Chooses the leader, ISR and ELR of a partition when a node starts or stops, or on request. These are pure functions
+ * from one {@link PartitionImage} to the next.
  *
- * <p><b>Eligible replicas</b> are the in-sync replicas (ISR) and the eligible leader replicas (ELR, KIP-966). The latter left the
- * ISR when it was, or became, smaller than {@code min.insync.replicas}. Nothing was committed after that, so they have all
- * committed records. The ELR is emptied when the ISR is large enough again. After an unclean shutdown a replica may have lost
- * records and is not eligible.
+ * <p><b>Eligible replicas</b> are the in-sync replicas (ISR) and the eligible leader replicas (ELR, KIP-966). The
+ * latter left the ISR when it was, or became, smaller than {@code min.insync.replicas}. Nothing was committed after
+ * that, so they have all committed records. The ELR is emptied when the ISR is large enough again. After an unclean
+ * shutdown a replica may have lost records and is not eligible.
  *
- * <p><b>The leader</b> stays as long as it can. Otherwise the first active member of the ISR leads, in order of preference. Next
- * comes the first active member of the ELR, which becomes the ISR; then any active replica, if unclean elections are allowed.
- * Otherwise the partition has no leader.
+ * <p><b>The leader</b> stays as long as it can. Otherwise the first active member of the ISR leads, in order of
+ * preference. Next comes the first active member of the ELR, which becomes the ISR; then any active replica, if unclean
+ * elections are allowed. Otherwise the partition has no leader.
  *
- * <p>A leader is always in the ISR, and the ISR is never empty: its last member stays in it while offline. That member stays even
- * after a crash, because no other replica is known to have more.
+ * <p>A leader is always in the ISR, and the ISR is never empty: its last member stays in it while offline. That member
+ * stays even after a crash, because no other replica is known to have more.
  *
- * <p><b>Late replicas</b> ({@link PartitionImage#late}) have all committed records, but some only in memory. They may lead, and
- * they do not count towards {@code min.insync.replicas} here. One eligible replica is always not late: if the last such replica
- * crashes, it stays in the ELR as the <em>reserve</em>. The reserve leads only after all late replicas have crashed too, and it
- * leaves when one of them has synced.
+ * <p><b>Late replicas</b> ({@link PartitionImage#late}) exist only after an earlier release has led the partition. They
+ * have all committed records, but may not have synced them. They may lead, but do not count towards
+ * {@code min.insync.replicas} here. At least one eligible replica must have everything on disk. So if the last such
+ * replica crashes, it stays in the ELR as the <em>reserve</em>. The reserve leads only after all late replicas have
+ * crashed too, and it leaves the ELR when one of them has synced.
  */
 final class Leadership {
 
@@ -77,7 +78,10 @@ final class Leadership {
         return before.leader() == PartitionImage.NO_LEADER ? reconsidered(before, rules) : Optional.empty();
     }
 
-    /** Applies the current rules, when no node has started or stopped. */
+    /**
+     * Recomputes the leader, ISR and ELR after a change of the topic's settings, such as {@code min.insync.replicas}.
+     * Returns empty if nothing changes.
+     */
     static Optional<PartitionImage> reconsidered(PartitionImage before, Rules rules) {
         return changed(before, next(before, before.isr(), Set.of(), rules));
     }
@@ -109,11 +113,11 @@ final class Leadership {
         List<Integer> wanted = minus(wantedIsr, crashed);
         PartitionImage placed = reassigned(before, wanted);
         List<Integer> replicas = placed.replicas();
-        List<Integer> eligible = kept(union(before.isr(), before.elr()), replicas);
+        List<Integer> eligible = intersect(union(before.isr(), before.elr()), replicas);
         List<Integer> trusted = eligible.stream()
                 .filter(it -> !crashed.contains(it) && !before.isReserve(it))
                 .toList();
-        List<Integer> isr = kept(wanted, replicas);
+        List<Integer> isr = intersect(wanted, replicas);
         List<Integer> reserve = !before.late().isEmpty() && before.late().containsAll(union(trusted, isr))
                 ? minus(eligible, before.late())
                 : List.of();
@@ -130,25 +134,26 @@ final class Leadership {
             if (successor != PartitionImage.NO_LEADER) {
                 isr = List.of(successor);
             } else if (isr.isEmpty()) {
-                isr = trusted.isEmpty() ? kept(before.isr(), replicas) : List.of(trusted.get(0));
+                isr = trusted.isEmpty() ? intersect(before.isr(), replicas) : List.of(trusted.get(0));
             }
         }
         int leader = isr.contains(before.leader()) && rules.active().test(before.leader())
                 ? before.leader()
                 : first(replicas, isr, rules.active());
         PartitionImage led = placed.withIsr(isr).withLeader(leader);
-        if (minus(isr, before.late()).size() >= placed.leastInSync(rules.minInSync()) || trusted.isEmpty()) {
-            return led.withElr(List.of(), List.of()).withLate(kept(kept(before.late(), isr), trusted));
+        if (minus(isr, before.late()).size() >= placed.effectiveMinIsr(rules.minInSync()) || trusted.isEmpty()) {
+            return led.withElr(List.of(), List.of()).withLate(intersect(intersect(before.late(), isr), trusted));
         }
         List<Integer> elr = minus(trusted, isr);
-        List<Integer> fallen = union(before.lastKnownElr(), kept(union(before.isr(), before.elr()), crashed));
-        return led.withElr(union(elr, reserve), kept(minus(minus(fallen, isr), elr), replicas))
-                .withLate(kept(before.late(), trusted));
+        List<Integer> fallen = union(before.lastKnownElr(), intersect(union(before.isr(), before.elr()), crashed));
+        return led.withElr(union(elr, reserve), intersect(minus(minus(fallen, isr), elr), replicas))
+                .withLate(intersect(before.late(), trusted));
     }
 
     /**
-     * Finishes the reassignment if all remaining replicas are in sync. The added ones are not enough: a replica that stays may be
-     * out of sync, leaving committed records on fewer than {@code min.insync.replicas}. For the same reason none may be late.
+     * Completes the reassignment if all target replicas are in the ISR. Checking only the added replicas would not be
+     * enough: a replica that stays may be out of sync, which would leave committed records on fewer than
+     * {@code min.insync.replicas}. For the same reason, all target replicas must have synced the committed records.
      */
     private static PartitionImage reassigned(PartitionImage before, List<Integer> isr) {
         if (before.addingReplicas().isEmpty() && before.removingReplicas().isEmpty()) {
@@ -185,7 +190,7 @@ final class Leadership {
         return from.stream().filter(it -> !taken.contains(it)).toList();
     }
 
-    private static List<Integer> kept(List<Integer> from, java.util.Collection<Integer> kept) {
+    private static List<Integer> intersect(List<Integer> from, java.util.Collection<Integer> kept) {
         return from.stream().filter(kept::contains).toList();
     }
 }

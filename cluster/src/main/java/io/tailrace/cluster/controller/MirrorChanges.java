@@ -43,7 +43,10 @@ final class MirrorChanges {
                 : draft.emit(new MetadataRecord.ConfigChanged(ImportState.SETTINGS, settings, removed));
     }
 
-    /** Creates the topic and its mirror state in one record, so that no image shows the topic as writable. */
+    /**
+     * Creates a mirrored topic. The setting that marks it as mirrored goes into the same record, so that no metadata
+     * image shows the topic as open to producers.
+     */
     private static Outcome create(MirrorChange.Create change, TopicCreation creation, TopicIds ids, Draft draft) {
         if (draft.image().configs(ImportState.SETTINGS).isEmpty()
                 && !change.source().startsWith(ImportState.BACKUP)) {
@@ -78,8 +81,9 @@ final class MirrorChanges {
     }
 
     /**
-     * Returns records that must be applied atomically: a leader records the new epoch in its log in the same step in which it begins to
-     * accept writes.
+     * Returns the records that stop mirroring a topic and open it to producers. They also bump each leader epoch above
+     * the source cluster's. They must be applied atomically, so that a leader starts the new epoch in the same step in
+     * which it begins to accept writes.
      */
     private static List<MetadataRecord> end(TopicImage topic, MirrorChange.SwitchedTopic switched) {
         ImportState state = new ImportState(ImportState.of(topic).orElseThrow().source(), switched.switchedAt());

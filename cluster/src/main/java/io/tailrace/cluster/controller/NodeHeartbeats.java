@@ -119,9 +119,9 @@ final class NodeHeartbeats {
         moves.arrived(broker.id(), draft);
     }
 
-    /** Fences silent nodes, and now and then rebalances leaders. */
+    /** Fences the nodes whose session has expired. At the configured interval, it also rebalances partition leaders. */
     void tick(long nowMs, Draft draft) {
-        for (int node : sessions.silent(nowMs)) {
+        for (int node : sessions.expiredNodes(nowMs)) {
             BrokerImage broker = draft.image().brokers().get(node);
             if (broker == null) {
                 sessions.forget(node);
@@ -129,8 +129,8 @@ final class NodeHeartbeats {
                 sessions.expire(node);
                 fence(broker, draft);
             } else if (broker.fenced() && sessions.expire(node)) {
-                // A node that stopped cleanly without a handover registers as fenced but keeps its leaderships. It has
-                // now gone silent, so take them away.
+                // A node that restarts after a clean shutdown may still be the leader of partitions while it is fenced.
+                // If its session expires in that state, move those leaderships to other nodes.
                 moves.departed(node, false, draft);
             }
         }

@@ -32,7 +32,10 @@ public final class NodeMoves {
         index.clear();
     }
 
-    /** Updates the replica index. Called periodically, so that little work is left when a node fails. */
+    /**
+     * Updates the index from nodes to their topics. It is called periodically, so that the index is nearly current when
+     * a node fails and leaders must be elected quickly.
+     */
     void keepUp(ClusterImage image) {
         if (image.brokers().size() > 1) {
             index.follow(image);
@@ -47,7 +50,10 @@ public final class NodeMoves {
         return needing(node, index.on(node, image), topicRules, image, max);
     }
 
-    /** Finds the partitions that need this node without an index, for a node that is not the controller. */
+    /**
+     * Returns up to {@code max} partitions that would have too few in-sync replicas without this node. This variant
+     * scans all topics, because only the controller has an index of replicas by node.
+     */
     public static List<TopicPartition> needing(int node, ClusterImage image, ConfigPolicy policy, int max) {
         return needing(node, image.topics().values(), new TopicRules(policy), image, max);
     }
@@ -59,7 +65,7 @@ public final class NodeMoves {
             int minInSync = topicRules.of(topic, image).minInSync();
             for (PartitionImage it : topic.partitions()) {
                 if (it.isr().contains(node)
-                        && it.isr().size() <= it.leastInSync(minInSync)
+                        && it.isr().size() <= it.effectiveMinIsr(minInSync)
                         && it.isr().size()
                                 < it.replicas().size() - it.addingReplicas().size()) {
                     needing.add(new TopicPartition(topic.name(), it.index()));
@@ -90,8 +96,8 @@ public final class NodeMoves {
     }
 
     /**
-     * Clears the ELR where the ISR is large enough after a change of {@code min.insync.replicas}. This must happen
-     * before records are committed without the ELR's members.
+     * Clears the ELR of each partition whose ISR is large enough after a change of {@code min.insync.replicas}. Such a
+     * partition commits records again, so the ELR's members would no longer have all committed records.
      *
      * @param topics the topics that the change affects
      */

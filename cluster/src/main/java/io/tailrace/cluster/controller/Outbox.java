@@ -12,12 +12,15 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ordered queue of decisions that the log has not committed yet: units of records, and the replies that wait for
- * them.
+ * The controller's queue of metadata records that the log has not committed yet, in order, together with the replies
+ * that wait for them.
  */
 final class Outbox {
 
-    /** An entry is closed once it reaches this size, so it exceeds it by at most one unit. */
+    /**
+     * The target size of one metadata log entry. Changes are added until it is reached, so an entry exceeds it by at
+     * most one atomic change.
+     */
     static final int ENTRY_BYTES = 256 << 10;
 
     /** The reply to a request, sent once all earlier decisions are committed. */
@@ -39,7 +42,7 @@ final class Outbox {
         waiting.add(answer);
     }
 
-    /** Returns the size of the queued units, without the entry in flight. */
+    /** Returns the size of the queued metadata records, without those of the log entry that is being written. */
     long bytes() {
         return bytes;
     }
@@ -64,8 +67,8 @@ final class Outbox {
     }
 
     /**
-     * Combines the queued units into the next log entry, if there are any. Call it only while no log entry is being
-     * written.
+     * Combines queued metadata records into the next log entry, or returns empty if none are queued. Call it only while
+     * no log entry is being written.
      */
     Optional<byte[]> nextEntry() {
         List<byte[]> units = new ArrayList<>();

@@ -22,9 +22,9 @@ import org.apache.kafka.common.Uuid;
  *
  * <p>Each replica goes to the node with the fewest replicas of this topic, in a rack that the partition does not use
  * yet if there is one. So nodes differ by at most one leader and, unless racks prevent it, two replicas of the topic.
- * Ties follow a ring in which neighbours are in different racks. Each topic starts at another position, so that small
- * topics do not pile up on the first node. The followers of a node's partitions are spread, so that its failure loads
- * all others equally.
+ * Ties are broken by a circular order of the nodes in which neighbours are in different racks. Each topic starts at
+ * another position, so that small topics do not pile up on the first node. The followers of a node's partitions are
+ * spread, so that its failure loads all others equally.
  *
  * <p>Fenced or leaving nodes are used last, and never lead. Disk usage is ignored.
  */
@@ -70,7 +70,8 @@ public final class Placement {
             leaders.add(partition.replicas().getFirst());
             partition.replicas().forEach(replicas::add);
         }
-        // Place all leaders first, so that the followers can even out the remainder.
+        // Place the leaders of all partitions first. The followers are placed afterwards, and can then even out the
+        // replica counts.
         List<List<Integer>> placed = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             int leader = leaders.take(List.of(), Set.of());
@@ -79,7 +80,9 @@ public final class Placement {
         }
         for (int i = 0; i < count; i++) {
             if ((before.size() + i) % usable.size() == 0) {
-                replicas.next++; // rotate, or a leader would get the same followers in each round
+                // Shift the start of the search after each round through the nodes. Otherwise all partitions of one
+                // leader would get the same followers.
+                replicas.next++;
             }
             List<Integer> chosen = placed.get(i);
             Set<String> taken = new HashSet<>(Set.of(replicas.rack(chosen.getFirst())));

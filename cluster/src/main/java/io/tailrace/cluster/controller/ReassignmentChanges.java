@@ -91,8 +91,8 @@ public final class ReassignmentChanges {
     }
 
     /**
-     * Starts a move to {@code target}. The replicas to remove come last. If none must be added or removed, the move is
-     * already complete.
+     * Returns the partition with a reassignment to {@code target} started. The replica list is the target, followed by
+     * the replicas to remove. If no replica must be added or removed, the reassignment is complete at once.
      */
     private static PartitionImage moved(PartitionImage before, List<Integer> target) {
         List<Integer> original = original(before);
@@ -105,7 +105,10 @@ public final class ReassignmentChanges {
         return before.withReplicas(during, minus(during, original), leaving);
     }
 
-    /** Restores the original replicas: at once if enough of them have all committed records, otherwise by a move. */
+    /**
+     * Returns the partition with its reassignment cancelled. The original replicas are restored at once if at least
+     * {@code minInSync} of them have all committed records. Otherwise a reassignment back to them is started.
+     */
     private static PartitionImage cancelled(PartitionImage before, int minInSync) {
         List<Integer> original = original(before);
         long trusted = original.stream()
@@ -138,8 +141,10 @@ public final class ReassignmentChanges {
     }
 
     /**
-     * @param hidden partitions to omit from a full listing, because Kafka's tool starts no reassignment while that
-     *     listing is not empty
+     * Lists the ongoing reassignments.
+     *
+     * @param hidden the controller's automatic moves. They are omitted from a listing of all partitions, because
+     *     Kafka's tool refuses to start a reassignment while any is listed
      */
     static ControllerReply list(ListReassignments request, ClusterImage image, Set<TopicPartition> hidden) {
         List<OngoingReassignment> ongoing = new ArrayList<>();

@@ -18,10 +18,11 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides the changes of the remote store's contents.
+ * Handles the requests by which leaders record their uploads to, and deletions from, the remote store of tiered
+ * storage.
  *
- * <p>An object is accepted only from the current leader epoch, and only at the end of its log. The deletion of orphans
- * relies on both.
+ * <p>An uploaded object is accepted only from the current leader epoch, and only at the end of the partition's remote
+ * log. The clean-up of orphaned objects relies on both rules to prove that an object can no longer be accepted.
  */
 final class RemoteChanges {
     private RemoteChanges() {}
@@ -56,7 +57,10 @@ final class RemoteChanges {
                                 new MetadataRecord.RemoteLogChanged(request.topicId(), request.partition(), after)));
     }
 
-    /** Returns null if the change does not fit the log. */
+    /**
+     * Applies a change to a partition's tiered storage metadata. Returns null if the change was based on an outdated
+     * state of that metadata.
+     */
     private static @Nullable RemoteLog apply(@Nullable RemoteLog log, RemoteChange change, long nextVersion) {
         return switch (change) {
             case RemoteChange.Trim it ->

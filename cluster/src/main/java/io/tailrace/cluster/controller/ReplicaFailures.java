@@ -22,8 +22,8 @@ import java.util.Optional;
  * node deletes the corrupt log and copies it again, within one registration. A delayed fetch from before would report
  * records that it no longer has; the new epoch fences that fetch.
  *
- * <p>The metadata does not say which replicas failed. If a failed replica is elected because it was the last eligible
- * one, its node reports it again.
+ * <p>The metadata does not record which replicas have failed. If a failed replica is elected because it was the last
+ * eligible one, its node reports it again.
  */
 final class ReplicaFailures {
 

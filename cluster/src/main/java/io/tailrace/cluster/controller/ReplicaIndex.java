@@ -28,13 +28,16 @@ public final class ReplicaIndex {
 
     private ClusterImage seen = ClusterImage.empty("");
 
-    /** The index number of each topic name. The numbers of deleted topics are reused. */
+    /** The small integer that stands for each topic name in the bit sets. The numbers of deleted topics are reused. */
     private final Map<String, Integer> numbers = new HashMap<>();
 
     private final List<String> names = new ArrayList<>();
     private final BitSet used = new BitSet();
 
-    /** By node id: the numbers of the topics that have a replica there. */
+    /**
+     * By node id, a bit set of the topics that have a replica on that node. Each topic is represented by its number in
+     * {@link #numbers}.
+     */
     private final Map<Integer, BitSet> topics = new HashMap<>();
 
     /** The number of replicas on each node once all reassignments have ended. */
@@ -43,7 +46,9 @@ public final class ReplicaIndex {
     /** By node id: partitions that a reassignment adds there, and that have not caught up yet. */
     private final Map<Integer, Set<TopicPartition>> copying = new HashMap<>();
 
-    /** By topic number: how many partitions are not led by their preferred replica. */
+    /**
+     * For each topic, by its number in this index, the count of partitions that are not led by their preferred replica.
+     */
     private final Map<Integer, Integer> notPreferred = new HashMap<>();
 
     /** Clears the index, so that a node that is not the controller retains no old image. */
@@ -58,12 +63,12 @@ public final class ReplicaIndex {
         notPreferred.clear();
     }
 
-    /** Returns the exclusive upper bound of the numbers that {@link #topic} accepts. */
+    /** Returns the exclusive upper bound of the integers by which this index numbers its topics. */
     public int size() {
         return names.size();
     }
 
-    /** Returns the topic of a number; empty if the number is free. */
+    /** Returns the topic that has this number in the index, or empty if the number is unused. */
     public Optional<TopicImage> topic(int number, ClusterImage image) {
         return used.get(number) ? image.topic(names.get(number)) : Optional.empty();
     }
@@ -73,7 +78,7 @@ public final class ReplicaIndex {
         return staying.getOrDefault(node, 0);
     }
 
-    /** Returns the partitions that a node copies for a reassignment. */
+    /** Returns the partitions that a reassignment is adding to this node, and whose ISR it has not joined yet. */
     public Set<TopicPartition> copying(int node) {
         return copying.getOrDefault(node, Set.of());
     }

@@ -11,13 +11,16 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * The time of each node's last heartbeat. It is not in the log: a new controller gives every node a full session,
- * except those that were recently suspected.
+ * Tracks the heartbeats of all nodes, so that the controller can fence a node whose session expires. This state is not
+ * in the metadata log, so a new controller starts a new session for every node.
  *
- * <p>A node is silent after one session without a heartbeat. The session is shortened if the membership loses the node,
- * and any heartbeat restores it. It ends at once if the node's host refuses connections, which shows that the process
- * has ended. A pause of the controller (garbage collection, a suspended machine) does not count, because heartbeats may
- * wait unread.
+ * <p>A session normally expires after {@code broker.session.timeout.ms} without a heartbeat. Two signals make it expire
+ * earlier. If the cluster's membership service, a separate failure detector, reports the node as lost, the node is
+ * <em>suspected</em> and gets a shorter timeout until its next heartbeat. If the node's host refuses connections, the
+ * process has <em>ended</em>, and the session expires at once.
+ *
+ * <p>A long pause of the controller itself (garbage collection, a suspended machine) renews all sessions, because
+ * heartbeats may be waiting unread.
  */
 public final class Sessions {
 
@@ -29,29 +32,32 @@ public final class Sessions {
     }
 
     /**
-     * The time that a suspected node has for its first heartbeat to a new controller. Nodes send it at once, and
-     * earlier releases within a second.
+     * The time within which a node must send its first heartbeat to a new controller, if the failure detector has
+     * reported that node as lost. Healthy nodes send it at once, or within a second in earlier releases.
      */
     private static final long FIRST_HEARTBEAT_TIMEOUT_MS = 2_000;
 
-    /** The minimum grace after a suspicion, because a heartbeat may be queued behind the event that caused it. */
+    /**
+     * The minimum time between the failure detector's report of a lost node and the expiry of its session. A heartbeat
+     * of that node may be queued just behind the report.
+     */
     private static final long SUSPICION_GRACE_MS = 500;
 
     private final Liveness liveness;
     private final Map<Integer, Session> sessions = new HashMap<>();
 
     /**
-     * When each node was last suspected. Also recorded before this node leads, because the old controller's death may
-     * cause both the suspicion and the election.
+     * The time at which each node was last reported as lost or unreachable. It is also recorded while this node is not
+     * the controller, because the report of the old controller's death may arrive before the election.
      */
     private final Map<Integer, Long> suspectedMs = new HashMap<>();
 
-    /** Nodes that were reported as ended and have sent no heartbeat since. */
+    /** The nodes whose host has refused connections, and that have sent no heartbeat since. */
     private final Set<Integer> ended = new HashSet<>();
 
     /**
-     * Nodes that sent a heartbeat after they were reported as ended, without a restart. A firewall probably blocks
-     * their ports.
+     * The nodes that kept sending heartbeats, without a restart, although their host refused connections. A firewall
+     * probably blocks their ports.
      */
     private final Set<Integer> firewalled = new HashSet<>();
 
@@ -119,13 +125,19 @@ public final class Sessions {
         return !unheard.contains(node);
     }
 
-    /** Returns how long the node has been silent, as far as this controller knows. */
+    /**
+     * Returns the time since this controller last had a heartbeat from the node, or since it became the controller if
+     * it has had none.
+     */
     public long awayMs(int node, long nowMs) {
         Session it = sessions.get(node);
         return it == null ? 0 : nowMs - it.heardMs();
     }
 
-    /** Marks a silent node. Returns true only once for each silence. */
+    /**
+     * Marks a node's expired session as handled. Returns false if it was already marked since the node's last
+     * heartbeat.
+     */
     boolean expire(int node) {
         return expired.add(node);
     }
@@ -157,8 +169,8 @@ public final class Sessions {
     }
 
     /**
-     * Returns the image version in which a leaving node has handed over its leaderships. The first call records
-     * {@code candidate}.
+     * Returns the metadata version at which a node that is shutting down had handed over its leaderships. The first
+     * call for the node stores {@code candidate} as that version.
      */
     long leavingVersion(int node, long candidate) {
         Session it = sessions.get(node);
@@ -176,10 +188,10 @@ public final class Sessions {
     }
 
     /**
-     * Returns the nodes that have been silent for too long, lowest first. A node leaves the list with a heartbeat or
-     * when it is fenced.
+     * Returns the ids of the nodes whose session has expired, in ascending order. A node stays in this list until it
+     * sends a heartbeat or is unregistered.
      */
-    List<Integer> silent(long nowMs) {
+    List<Integer> expiredNodes(long nowMs) {
         long pausedMs = nowMs - checkedMs;
         checkedMs = nowMs;
         if (pausedMs > liveness.sessionTimeoutMs() / 2) {

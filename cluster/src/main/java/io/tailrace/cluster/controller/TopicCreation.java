@@ -40,8 +40,8 @@ final class TopicCreation {
     private final TopicNames names;
 
     /**
-     * Caches the placement for the last seen brokers and settings, because building it is linear in the number of
-     * nodes.
+     * The brokers and broker configs from which {@code onNodes} was built. The placement is cached until they change,
+     * because building it takes time linear in the number of nodes.
      */
     private Map<Integer, BrokerImage> nodes = Map.of();
 

@@ -25,8 +25,9 @@ final class AppendErrors {
     }
 
     /**
-     * Returns true if the error is about the producer of the batch. Other waiting requests must get a retriable error
-     * instead: their clients would stop, and a transaction coordinator would take its marker for written.
+     * Returns true if the error concerns only the producer whose batch failed. Other waiting requests must get a
+     * retriable error instead. With this error their clients would give up, and a transaction coordinator would assume
+     * that its marker needs no retry.
      */
     static boolean concernsOneProducer(Errors error) {
         return switch (error) {

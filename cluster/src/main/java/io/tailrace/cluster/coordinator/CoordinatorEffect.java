@@ -31,8 +31,8 @@ public sealed interface CoordinatorEffect<A> {
     record Reply<A>(long ticket, A answer) implements CoordinatorEffect<A> {}
 
     /**
-     * Fails a request with an error of the runtime rather than the state: still loading, not the coordinator, or write
-     * failed.
+     * Fail a request with an error that comes from the coordinator runtime rather than from the group or transaction
+     * logic: the partition is still loading, this node is not the coordinator, or a write failed.
      */
     record Refuse<A>(long ticket, Errors error) implements CoordinatorEffect<A> {}
 

@@ -37,7 +37,7 @@ public sealed interface CoordinatorEvent<Q> {
      */
     record Requested<Q>(long ticket, Q request) implements CoordinatorEvent<Q> {}
 
-    /** The client no longer waits for the response to this ticket. */
+    /** The client no longer waits for the response to the request that {@code ticket} identifies. */
     record Abandoned<Q>(long ticket) implements CoordinatorEvent<Q> {}
 
     /** The batch is below the high watermark. */

@@ -116,7 +116,10 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
         return journal.heapBytes() + (state == null ? 0 : state.softBytes());
     }
 
-    /** Returns whether this request would add an entry to the state, grow an entry, or neither. */
+    /**
+     * Returns whether this request would create a new group, transactional id or share partition, enlarge an existing
+     * one, or neither.
+     */
     public Growth growth(Q request) {
         return phase == Phase.ACTIVE && state != null ? state.growth(request) : Growth.NONE;
     }
@@ -127,8 +130,9 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
     }
 
     /**
-     * As {@link #step(CoordinatorEvent, long)}, with the system clock for the times in records. Timers follow the
-     * steady clock alone, so that a step of the system clock does not end the sessions of members.
+     * Handles an event like {@link #step(CoordinatorEvent, long)}, but with two clocks. Timestamps in records use the
+     * system clock. Timers use only the monotonic clock, so that a jump of the system clock does not expire the
+     * sessions of members.
      */
     public List<CoordinatorEffect<A>> step(CoordinatorEvent<Q> event, long steadyMs, long systemMs) {
         systemAheadMs = systemMs - steadyMs;
@@ -337,7 +341,10 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
         }
     }
 
-    /** The {@link Turn} of one call into the state; collects its records and hands them to the queue as one unit when it closes. */
+    /**
+     * The {@link Turn} that the state gets while it handles one event. It collects the records, replies and follow-ups,
+     * and passes them to the write queue together when it is closed.
+     */
     private final class OpenTurn implements Turn<A, F> {
 
         private final CoordinatorState<Q, A, F> owner;
@@ -386,7 +393,7 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
         }
 
         @Override
-        public void noHurry() {
+        public void allowLinger() {
             mayLinger = true;
         }
 
@@ -408,13 +415,13 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
             }
             Batch.Records batch = new Batch.Records(producerId, producerEpoch, nowMs(), records);
             if (batch.sizeBytes() <= maxWriteBytes) {
-                long leavesAtMs = mayLinger ? steadyMs + LINGER_MS : WriteQueue.AT_ONCE;
+                long lingerUntilMs = mayLinger ? steadyMs + LINGER_MS : WriteQueue.AT_ONCE;
                 queue.addRecords(
                         batch,
                         Math.min(maxWriteBytes, limits.maxBatchBytes()),
                         journalStart,
                         journal.mark(),
-                        leavesAtMs);
+                        lingerUntilMs);
                 queue.holdLast(replies, followUps);
             } else {
                 effects.add(new CoordinatorEffect.TooLarge<>(Objects.requireNonNull(lastKey), batch.sizeBytes()));
@@ -482,7 +489,7 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
                         turn(steadyMs, effects, (coordinator, turn) -> coordinator.onDurable(followUp, turn)));
             } else {
                 queue.holdLast(replies, followUps);
-                queue.hurryLast();
+                queue.stopLingering();
             }
         }
     }

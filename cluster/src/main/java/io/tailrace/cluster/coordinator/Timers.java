@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 final class Timers {
 
     /**
-     * The maximum number of heap entries to requeue ahead of time in one call. They take a few hundred microseconds.
+     * The maximum number of postponed timers that one call reinserts into the heap before their old deadline. This many
+     * take a few hundred microseconds.
      */
     private static final int MAX_REQUEUES = 1_000;
 

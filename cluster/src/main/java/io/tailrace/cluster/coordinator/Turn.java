@@ -21,8 +21,8 @@ public interface Turn<A, F> {
     long steadyMs();
 
     /**
-     * Applies a record at once and queues it for the log. The records of a turn are written atomically in one batch,
-     * unless {@link #divide} splits them.
+     * Applies a record to the state at once, and queues it for the log. All records that are persisted while handling
+     * one event are written atomically in one batch, unless {@link #divide} splits them.
      */
     void persist(CoordinatorRecord record);
 
@@ -32,29 +32,36 @@ public interface Turn<A, F> {
     /** Ends a producer's transaction in this partition: applied at once, and written as a control batch of its own. */
     void writeMarker(long producerId, short producerEpoch, int coordinatorEpoch, boolean committed);
 
-    /** Allows the records before and after this call to go into separate batches. Used by long clean-ups. */
+    /**
+     * Allows the records persisted before and after this call to go into separate batches. A large clean-up calls this
+     * so that no batch exceeds the size limit.
+     */
     void divide();
 
     /**
-     * Lets this turn's records and replies linger briefly for a larger batch. Use it only if no client waits for them.
+     * Lets the records and replies of the current event wait briefly, so that they can share a batch with later ones.
+     * Use it only if no client waits for them.
      */
-    void noHurry();
+    void allowLinger();
 
     /**
-     * Answers a request once all records of this and earlier turns are durable, so that it never shows state that could
-     * be rolled back.
+     * Answers the request that {@code ticket} identifies. The response is held until all records persisted so far are
+     * durable, so that it never shows state that could be rolled back.
      */
     void reply(long ticket, A answer);
 
-    /** Answers a request without waiting for the log: for answers that depend on soft state alone, such as a heartbeat's. */
+    /**
+     * Answers a request without waiting for the log. Use it only for responses that depend on no replicated state, such
+     * as that to a heartbeat.
+     */
     void replyNow(long ticket, A answer);
 
     /** Fails a request at once. The error must not depend on the replicated state. */
     void refuse(long ticket, Errors error);
 
     /**
-     * Registers a call of {@link CoordinatorState#onDurable} or {@link CoordinatorState#onRefused} for when the outcome
-     * of the writes so far is known.
+     * Asks for a callback when the outcome of all records persisted so far is known. The value is then passed to
+     * {@link CoordinatorState#onDurable} or {@link CoordinatorState#onRefused}.
      */
     void followUp(F followUp);
 

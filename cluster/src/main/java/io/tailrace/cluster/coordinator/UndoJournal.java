@@ -34,7 +34,10 @@ public final class UndoJournal {
         }
     }
 
-    /** Returns true if changes are recorded. Otherwise containers need not allocate an inverse. */
+    /**
+     * Returns true if changes are being recorded for rollback. If not, journaled maps and cells can skip allocating an
+     * undo action.
+     */
     boolean recording() {
         return recording;
     }
@@ -59,7 +62,10 @@ public final class UndoJournal {
         }
     }
 
-    /** Returns the estimated heap of all entries in the weighted {@link JournaledMap}s of this journal. */
+    /**
+     * Returns the estimated heap size of the entries of all {@link JournaledMap}s that use this journal and have a
+     * weigher.
+     */
     long heapBytes() {
         return heapBytes;
     }

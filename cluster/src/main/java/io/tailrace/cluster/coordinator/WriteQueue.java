@@ -7,12 +7,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The batches that wait for the log, each with the replies to send when it is durable. At most the first batch is in
- * flight. A turn's records join the last batch if it has room and is not in flight.
+ * A coordinator's record batches that wait to be appended to its log, each with the replies to send when it is durable.
+ * Only the first batch can be in flight. New records join the last batch if it has room and is not in flight.
  */
 final class WriteQueue<A, F> {
 
-    /** An answer that waits for a batch. */
+    /** A response that is held back until a batch is durable. */
     record HeldReply<A>(long ticket, A answer) {}
 
     /** One batch, with the replies and follow-ups that wait for it. */
@@ -25,7 +25,7 @@ final class WriteQueue<A, F> {
         private final long journalStart;
         private long journalEnd;
         private long sizeBytes;
-        private long leavesAtMs = Long.MAX_VALUE;
+        private long lingerUntilMs = Long.MAX_VALUE;
 
         private Unit(long id, Batch batch, List<EncodedRecord> gathered, long journalStart) {
             this.id = id;
@@ -88,18 +88,18 @@ final class WriteQueue<A, F> {
     }
 
     /**
-     * Adds the records of one turn to a single batch.
+     * Queues the records that one event has produced. They all go into the same batch.
      *
-     * @param maxBatchBytes they join the last batch only if it stays within this size
-     * @param leavesAtMs the time until which they may linger
+     * @param maxBatchBytes the records join the last queued batch only if it stays within this size
+     * @param lingerUntilMs the time until which the records may wait for others to share their batch
      */
-    void addRecords(Batch.Records added, int maxBatchBytes, long journalStart, long journalEnd, long leavesAtMs) {
+    void addRecords(Batch.Records added, int maxBatchBytes, long journalStart, long journalEnd, long lingerUntilMs) {
         long bytes = added.sizeBytes();
         Unit<A, F> last = openTail();
         if (last == null || !joins(last, added) || last.sizeBytes + bytes > maxBatchBytes) {
             last = append(added, journalStart);
         }
-        last.leavesAtMs = Math.min(last.leavesAtMs, leavesAtMs);
+        last.lingerUntilMs = Math.min(last.lingerUntilMs, lingerUntilMs);
         last.gathered.addAll(added.records());
         last.sizeBytes += bytes;
         last.journalEnd = journalEnd;
@@ -114,7 +114,7 @@ final class WriteQueue<A, F> {
 
     void addMarker(Batch.Marker marker, long journalStart, long journalEnd) {
         append(marker, journalStart).journalEnd = journalEnd;
-        hurryLast();
+        stopLingering();
     }
 
     private Unit<A, F> append(Batch batch, long journalStart) {
@@ -129,7 +129,10 @@ final class WriteQueue<A, F> {
         return onlyBatchIsInFlight ? null : units.peekLast();
     }
 
-    /** Lets answers and follow-ups wait for the last batch; there must be one. */
+    /**
+     * Attaches replies and follow-up callbacks to the last queued batch, so that they wait until it is durable. The
+     * queue must not be empty.
+     */
     void holdLast(List<HeldReply<A>> replies, List<F> followUps) {
         Unit<A, F> last = units.getLast();
         last.replies.addAll(replies);
@@ -137,8 +140,8 @@ final class WriteQueue<A, F> {
     }
 
     /** Ends the linger time of the last batch, because a request waits for it. */
-    void hurryLast() {
-        units.getLast().leavesAtMs = AT_ONCE;
+    void stopLingering() {
+        units.getLast().lingerUntilMs = AT_ONCE;
     }
 
     /**
@@ -146,7 +149,7 @@ final class WriteQueue<A, F> {
      */
     @Nullable
     Unit<A, F> startNext(long nowMs) {
-        if (inFlight || units.isEmpty() || nowMs < leavesAtMs()) {
+        if (inFlight || units.isEmpty() || nowMs < lingerUntilMs()) {
             return null;
         }
         inFlight = true;
@@ -154,13 +157,13 @@ final class WriteQueue<A, F> {
     }
 
     /** Returns the end of the first batch's linger time. It does not linger if another batch is queued. */
-    private long leavesAtMs() {
-        return units.size() == 1 ? units.getFirst().leavesAtMs : AT_ONCE;
+    private long lingerUntilMs() {
+        return units.size() == 1 ? units.getFirst().lingerUntilMs : AT_ONCE;
     }
 
     /** Returns the time at which to call {@link #startNext} again, after it returned null. */
     long wakeAtMs() {
-        return inFlight || units.isEmpty() ? Long.MAX_VALUE : leavesAtMs();
+        return inFlight || units.isEmpty() ? Long.MAX_VALUE : lingerUntilMs();
     }
 
     /**

@@ -14,8 +14,7 @@ import org.apache.kafka.common.Uuid;
  *
  * <p>{@link ImageBuilder} builds it, and shares unchanged parts with the previous image; start from {@link #empty}.
  *
- * @param version how many metadata records were applied since the cluster was formed, so the index of the last one,
- *     from 1; never goes back on one node
+ * @param version the number of metadata records applied since the cluster was formed; it never decreases on a node
  * @param controllerId node id of the controller, or -1 if unknown
  * @param topics by name
  * @param topicNames name by topic id. The same object as in an earlier image if no topic was created, deleted or
@@ -26,8 +25,8 @@ import org.apache.kafka.common.Uuid;
  * @param clientMetricsConfigs client metrics subscriptions by name (KIP-714)
  * @param features finalised feature levels by name
  * @param nextProducerId the lowest producer id that no node was given yet
- * @param access rules and credentials
- * @param remote the contents of the remote store
+ * @param access the ACLs, credentials and quotas
+ * @param remote the state of tiered storage
  */
 public record ClusterImage(
         String clusterId,
@@ -166,7 +165,10 @@ public record ClusterImage(
                 : Optional.of(image.partitions().get(index));
     }
 
-    /** Returns the broker epoch of one start of a node, or -1 if that start is not registered. */
+    /**
+     * Returns the broker epoch of the process with this incarnation id, or -1 if that process is not the node's
+     * registered one.
+     */
     public long brokerEpoch(int nodeId, Uuid incarnationId) {
         BrokerImage broker = brokers().get(nodeId);
         return broker != null && broker.incarnationId().equals(incarnationId) ? broker.epoch() : -1;

@@ -11,10 +11,10 @@ import java.util.Optional;
 public interface ConfigPolicy {
 
     /**
-     * Validates the overrides of a target.
+     * Validates the dynamic configuration of a topic, broker, group or client metrics subscription.
      *
-     * @param overrides all that would be set on the target after the change
-     * @return {@link Outcome#ok()}, or INVALID_CONFIG (POLICY_VIOLATION, ...) with a text that names key and value
+     * @param overrides all settings that the resource would have after the change
+     * @return {@link Outcome#ok()}, or an error such as INVALID_CONFIG whose message names the key and the value
      */
     Outcome check(ConfigTarget target, Map<String, String> overrides);
 

@@ -2,7 +2,7 @@
 package io.tailrace.cluster.metadata;
 
 /**
- * The owner of some settings: one topic, one node, all nodes, or one group.
+ * A resource that can have dynamic configuration: a topic, a node, all nodes, a group or a client metrics subscription.
  *
  * @param name topic or group name; for {@link Kind#BROKER} the node id as text, empty for the cluster-wide defaults
  */

@@ -79,16 +79,19 @@ public sealed interface ControllerReply {
     record Done(Outcome outcome) implements ControllerReply {}
 
     /**
-     * The reply to a node's heartbeat; after an error only {@code outcome} is valid. STALE_BROKER_EPOCH: another
-     * registration has replaced the node's. BROKER_ID_NOT_REGISTERED: the node was unregistered, and must stop.
+     * The reply to a node's heartbeat. After an error only {@code outcome} is valid: STALE_BROKER_EPOCH means that
+     * another registration has replaced the node's, and BROKER_ID_NOT_REGISTERED that the node was unregistered and
+     * must stop.
      *
-     * @param caughtUp whether the node has applied its own registration
-     * @param fenced whether the node is fenced now
-     * @param shouldShutDown whether the node may stop: it has handed over every leadership that it can, and all other
+     * @param caughtUp true if the node has applied the metadata log up to its own registration
+     * @param fenced true if the node is fenced now
+     * @param shouldShutDown true if the node may stop: it has handed over every leadership that it can, and all other
      *     nodes have seen that
-     * @param wantsLoad whether the next {@link NodeLoad} must be a full report
-     * @param moves empty while no replica has to move, and from a release that does not report it
-     * @param slowCopies partitions that this node copies more slowly than producers write
+     * @param wantsLoad true if the node's next disk usage report ({@link NodeLoad}) must be a full one
+     * @param moves the progress of the cluster's automatic replica moves; empty if there are none, or if the controller
+     *     runs a release that does not report it
+     * @param slowCopies the partitions that are being moved to this node, and that it copies more slowly than producers
+     *     write
      */
     record HeartbeatTaken(
             Outcome outcome,
@@ -100,14 +103,17 @@ public sealed interface ControllerReply {
             List<TopicPartition> slowCopies)
             implements ControllerReply {
 
-        /** Creates a reply without load or move information. */
+        /** Creates a reply that neither asks for a full disk usage report nor reports the progress of replica moves. */
         public HeartbeatTaken(Outcome outcome, boolean caughtUp, boolean fenced, boolean shouldShutDown) {
             this(outcome, caughtUp, fenced, shouldShutDown, false, Optional.empty(), List.of());
         }
     }
 
     /**
-     * @param outcome after an error (STALE_BROKER_EPOCH), no partition was processed
+     * The reply to an AlterPartition request.
+     *
+     * @param outcome the result of the request as a whole. After an error (STALE_BROKER_EPOCH), no partition was
+     *     processed
      */
     record PartitionsAltered(Outcome outcome, List<AlteredPartition> partitions) implements ControllerReply {}
 
@@ -115,10 +121,10 @@ public sealed interface ControllerReply {
      * The result of one ISR change.
      *
      * @param outcome FENCED_LEADER_EPOCH, INVALID_UPDATE_VERSION (another change came first), INELIGIBLE_REPLICA (a
-     *     member of the ISR is fenced, leaving, or has restarted), NEW_LEADER_ELECTED (done, and the asking node leads
-     *     no more), UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION, NOT_CONTROLLER (the leader has newer metadata than
-     *     this node), INVALID_REQUEST
-     * @param now the partition after the request, refused or not; empty if it is not known
+     *     member of the ISR is fenced, leaving, or has restarted), NEW_LEADER_ELECTED (the change was applied, and
+     *     another node now leads), UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION, NOT_CONTROLLER (the leader has newer
+     *     metadata than this node), INVALID_REQUEST
+     * @param now the partition's state after the request, even if the change was rejected; empty if it is not known
      */
     record AlteredPartition(Uuid topicId, int partition, Outcome outcome, Optional<PartitionImage> now) {}
 

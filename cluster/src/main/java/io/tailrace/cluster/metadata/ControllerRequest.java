@@ -80,9 +80,11 @@ public sealed interface ControllerRequest {
     record MorePartitions(String topic, int totalCount, Optional<List<List<Integer>>> assignments) {}
 
     /**
-     * Changes configuration; atomic for each target. Answered by {@link ControllerReply.ConfigsAltered}, in the same order.
+     * Changes configuration; atomic for each target. Answered by {@link ControllerReply.ConfigsAltered}, in the same
+     * order.
      *
-     * @param replace true for the old AlterConfigs: what is not set here is removed (every change is a SET then)
+     * @param replace true for the non-incremental AlterConfigs API: every change is a SET, and keys that are not listed
+     *     are removed
      */
     record AlterConfigs(List<ConfigAlteration> alterations, boolean replace, boolean validateOnly)
             implements ControllerRequest {
@@ -93,7 +95,10 @@ public sealed interface ControllerRequest {
 
     record ConfigAlteration(ConfigTarget target, List<ConfigChange> changes) {}
 
-    /** @param value empty only for {@link ConfigOperation#DELETE}, or where the client sent null, which is refused */
+    /**
+     * @param value the new value. It is empty for {@link ConfigOperation#DELETE}; with any other operation, an empty
+     *     value is rejected
+     */
     record ConfigChange(ConfigOperation operation, String key, Optional<String> value) {}
 
     /** The operations of IncrementalAlterConfigs (KIP-339). */
@@ -196,12 +201,13 @@ public sealed interface ControllerRequest {
      * A node's heartbeat, sent every {@code broker.heartbeat.interval.ms}. Answered by
      * {@link ControllerReply.HeartbeatTaken}.
      *
-     * @param imageVersion of the newest image that the node has applied
-     * @param wantFence whether the node asks to be, or stay, fenced; without it a fenced node that is caught up is
-     *     unfenced
+     * @param imageVersion the version of the newest metadata image that the node has applied
+     * @param wantFence true if the node asks to be fenced. If false, a fenced node is unfenced once it has caught up
+     *     with the metadata log
      * @param wantShutdown whether the node asks to hand over its leaderships, so that it can stop
-     * @param features as in {@link RegisterBroker}: repeated so that a new controller learns them
-     * @param load empty from a release that does not report it
+     * @param features the feature levels that the node supports. They are repeated in each heartbeat, so that a new
+     *     controller learns them
+     * @param load the node's disk usage; empty if the node runs a release that does not report it
      */
     record BrokerHeartbeat(
             int nodeId,
@@ -244,11 +250,11 @@ public sealed interface ControllerRequest {
     /**
      * The ISR wanted for one partition.
      *
-     * @param leaderEpoch the epoch that the asking node leads in
+     * @param leaderEpoch the sender's leader epoch
      * @param partitionEpoch the epoch that {@code isr} is based on, for compare-and-set
-     * @param isr with the leader in it, without duplicates
-     * @param late members of {@code isr} that may be late ({@link LateSyncs}); the others have all committed records on
-     *     disk
+     * @param isr the new ISR, including the leader and without duplicates
+     * @param late the members of {@code isr} that may not have synced all committed records, which only earlier
+     *     releases allow ({@link LateSyncs})
      */
     record IsrChange(
             Uuid topicId, int partition, int leaderEpoch, int partitionEpoch, List<IsrMember> isr, List<Integer> late) {
@@ -257,15 +263,16 @@ public sealed interface ControllerRequest {
             late = List.copyOf(late);
         }
 
-        /** Creates a change without late replicas. */
+        /** Creates an ISR change in which every member has synced all committed records. */
         public IsrChange(Uuid topicId, int partition, int leaderEpoch, int partitionEpoch, List<IsrMember> isr) {
             this(topicId, partition, leaderEpoch, partitionEpoch, isr, List.of());
         }
     }
 
     /**
-     * Reports replicas of a live node whose disk failed or whose log is corrupt. They leave the ISR and ELR as after a
-     * crash. The node repeats the report until the image shows that. Answered by {@link ControllerReply.Done}.
+     * Reports replicas of a live node whose disk failed or whose log is corrupt. The controller removes them from the
+     * ISR and ELR, as it does after a crash. The node repeats the report until the metadata shows the removal. Answered
+     * by {@link ControllerReply.Done}.
      */
     record ReportFailedReplicas(int nodeId, long brokerEpoch, List<FailedReplica> replicas)
             implements ControllerRequest {
@@ -286,8 +293,9 @@ public sealed interface ControllerRequest {
     record IsrMember(int nodeId, long brokerEpoch) {}
 
     /**
-     * Raises leader epochs and producer ids above those of another cluster. Values that are already high enough stay.
-     * Answered by {@link ControllerReply.Done}.
+     * Raises leader epochs and producer ids above those that occur in records imported from another cluster, so that
+     * new ones cannot clash with them. Values that are already high enough stay. Answered by
+     * {@link ControllerReply.Done}.
      *
      * @param producerId afterwards no node hands out this id or a lower one ({@link ProducerIdRanges}); -1 leaves the
      *     ids unchanged
@@ -302,13 +310,16 @@ public sealed interface ControllerRequest {
     /** Answered by {@link ControllerReply.Done}. */
     record ChangeMirror(MirrorChange change) implements ControllerRequest {}
 
-    /** Names the cluster's folder in the remote store, unless it has one. Answered by {@link ControllerReply.Done}. */
+    /**
+     * Sets the id of the folder that this cluster uses in the remote store of tiered storage. Has no effect if the
+     * cluster already has one. Answered by {@link ControllerReply.Done}.
+     */
     record ClaimRemoteStore(Uuid storeId) implements ControllerRequest {}
 
     /**
-     * Answered by {@link ControllerReply.Done}.
+     * Changes the metadata of a partition's records in the remote store. Answered by {@link ControllerReply.Done}.
      *
-     * @param leaderEpoch the sender's, which must be the partition's current one
+     * @param leaderEpoch the sender's leader epoch, which must be the partition's current one
      */
     record ChangeRemoteLog(Uuid topicId, int partition, int leaderEpoch, RemoteChange change)
             implements ControllerRequest {}
@@ -335,7 +346,8 @@ public sealed interface ControllerRequest {
     }
 
     /**
-     * @param credential as in {@link io.tailrace.cluster.access.AccessImage}; empty deletes it
+     * @param credential the encoded SCRAM credential or delegation token, as
+     *     {@link io.tailrace.cluster.access.AccessImage} stores it; empty to delete it
      */
     record CredentialChange(String user, String mechanism, Optional<String> credential) {
 

@@ -231,7 +231,9 @@ public final class ImageBuilder {
             partitions.add(partition);
         }
         topicNames =
-                topicNames.with(it.topicId(), topic(it.topicId()).name()); // a new object signals that a topic grew
+                // Replace the map although the name is unchanged: readers detect added partitions by comparing its
+                // identity.
+                topicNames.with(it.topicId(), topic(it.topicId()).name());
     }
 
     private void change(PartitionChanged it) {

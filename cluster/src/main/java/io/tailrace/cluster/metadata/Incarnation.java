@@ -6,10 +6,11 @@ import java.util.UUID;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Identifies one start of a node's process. Its first half stands for the data directory; its second half is random for each
- * start.
+ * Builds the incarnation id, which identifies one run of a node's process. The first 64 bits are a hash of the data
+ * directory's id, and the other 64 are random.
  *
- * <p>A process holds the lock on its directory while it lives. So of two starts from one directory the earlier has ended.
+ * <p>A process holds the lock on its directory while it runs. So if two incarnations have the same directory, the
+ * earlier process must have ended.
  */
 public final class Incarnation {
 

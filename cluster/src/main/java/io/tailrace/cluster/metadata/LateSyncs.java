@@ -4,23 +4,28 @@ package io.tailrace.cluster.metadata;
 import java.util.Map;
 
 /**
- * A retired topic option. With it, leaders of earlier releases let some followers confirm a batch before they sync it. These are
- * the <em>late</em> replicas; {@link PartitionImage#late} lists them, so that the controller never relies on their disks.
+ * Support for a retired topic option, {@code follower.late.sync.enable}. With it, leaders of earlier releases let some
+ * followers acknowledge a batch before syncing it. Such followers are called <em>late</em> replicas.
+ * {@link PartitionImage#late} lists them, so that the controller does not assume that their disks have every committed
+ * record.
  *
- * <p>A leader of this release empties that list, and its followers always sync (docs/decisions/0041).
+ * <p>A leader of this release clears that list, and its followers always sync first (docs/decisions/0041).
  */
 public final class LateSyncs {
 
     public static final String KEY = "follower.late.sync.enable";
 
-    /** Nodes report level 1 of this feature if they can read partitions with late replicas. */
+    /**
+     * Nodes report level 1 of this feature if they can read partition records that list replicas as late, that is, as
+     * allowed to acknowledge before they sync.
+     */
     public static final String FEATURE = "late.sync.version";
 
     private LateSyncs() {}
 
     /**
-     * Returns true if the topic enables late syncs. Only its own configuration counts: there is no cluster-wide
-     * default.
+     * Returns true if the topic sets {@code follower.late.sync.enable}. Only the topic's own configuration counts,
+     * because the key has no cluster-wide default.
      */
     public static boolean isOn(Map<String, String> topicConfigs) {
         String value = topicConfigs.get(KEY);

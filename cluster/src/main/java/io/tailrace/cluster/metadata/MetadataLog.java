@@ -28,8 +28,9 @@ public interface MetadataLog extends AutoCloseable {
     CompletionStage<Long> append(byte[] entry);
 
     /**
-     * Gives up leadership. Transfers it to a recently heard voter, which is elected at once, or else steps down and
-     * lets the others notice. Fails if this node does not lead, or could not step down in time.
+     * Gives up the leadership of the metadata log. If a voter has responded recently, leadership is transferred to it
+     * at once. Otherwise this node steps down, and the others elect a leader after their timeout. Fails if this node
+     * does not lead, or could not step down in time.
      */
     CompletionStage<Void> resign();
 
@@ -76,8 +77,8 @@ public interface MetadataLog extends AutoCloseable {
         /**
          * Called when the leader changes.
          *
-         * @param leaderId its node id, or -1 if none is known. This node's own id is reported only after every entry of
-         *     earlier terms
+         * @param leaderId its node id, or -1 if none is known. If this node has become the leader, the call comes only
+         *     after all entries of earlier terms were delivered
          */
         void onLeadership(long term, int leaderId);
 

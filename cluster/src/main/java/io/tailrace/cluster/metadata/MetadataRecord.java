@@ -90,8 +90,9 @@ public sealed interface MetadataRecord {
     record AclDeleted(Acl acl) implements MetadataRecord {}
 
     /**
-     * @param credential as in {@link io.tailrace.cluster.access.AccessImage}; empty deletes the user's credential for
-     *     this mechanism
+     * @param credential the encoded SCRAM credential or delegation token, as
+     *     {@link io.tailrace.cluster.access.AccessImage} stores it; empty deletes the user's credential for this
+     *     mechanism
      */
     record CredentialChanged(String user, String mechanism, Optional<String> credential) implements MetadataRecord {
 
@@ -107,9 +108,15 @@ public sealed interface MetadataRecord {
      */
     record QuotaChanged(QuotaEntity entity, String key, Optional<Double> value) implements MetadataRecord {}
 
-    /** Names the cluster's folder in the remote store, once and for ever. */
+    /**
+     * Sets the id of the folder that this cluster uses in the remote store of tiered storage. The id never changes
+     * afterwards.
+     */
     record RemoteStoreClaimed(Uuid storeId) implements MetadataRecord {}
 
-    /** Replaces a partition's remote log. It ends with its topic, or when {@code remote.storage.enable} becomes false. */
+    /**
+     * Replaces the metadata of a partition's records in the remote store. That metadata is removed when the topic is
+     * deleted, or when {@code remote.storage.enable} becomes false.
+     */
     record RemoteLogChanged(Uuid topicId, int partition, RemoteLog log) implements MetadataRecord {}
 }

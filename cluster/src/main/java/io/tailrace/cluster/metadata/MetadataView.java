@@ -23,8 +23,8 @@ public interface MetadataView {
     }
 
     /**
-     * Returns true if the topic was deleted while this node started: its shards may not have seen an image with that
-     * topic.
+     * Returns true if the topic was deleted while this node was starting. The log shards may never have seen an image
+     * with that topic, and so cannot detect the deletion by comparing images.
      */
     default boolean wasDeletedAtStart(Uuid topicId) {
         return false;

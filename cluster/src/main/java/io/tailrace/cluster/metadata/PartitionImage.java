@@ -18,8 +18,8 @@ import java.util.List;
  * @param leader node id, or {@link #NO_LEADER}
  * @param leaderEpoch grows by one with every change of leader, and when earlier fetches must be fenced; from 0
  * @param partitionEpoch grows by one with every change of this record; compared and set by AlterPartition
- * @param late members of ISR and ELR that may have committed records in memory only ({@link LateSyncs}), in ascending
- *     order
+ * @param late the members of the ISR and ELR that may not have synced all committed records, which only earlier
+ *     releases allow ({@link LateSyncs}), in ascending order
  */
 public record PartitionImage(
         int index,
@@ -62,7 +62,7 @@ public record PartitionImage(
         late = List.copyOf(late);
     }
 
-    /** Creates a partition without late replicas ({@link LateSyncs}). */
+    /** Creates a partition in which every ISR and ELR member has synced all committed records. */
     public PartitionImage(
             int index,
             List<Integer> replicas,
@@ -89,18 +89,19 @@ public record PartitionImage(
     }
 
     /**
-     * Returns true if the replica has crashed or failed, and stays in the ELR only because all other eligible replicas
-     * are late. It leads if they crash too.
+     * Returns true if the replica has crashed or failed, but stays in the ELR as a last resort. That happens only if
+     * all other eligible replicas may hold committed records that they have not synced ({@link LateSyncs}). It becomes
+     * the leader if they crash too.
      */
     public boolean isReserve(int node) {
         return elr.contains(node) && lastKnownElr.contains(node);
     }
 
     /**
-     * Returns how many replicas must be in sync for a write to count: {@code min.insync.replicas}, or all if there are
-     * fewer. Replicas that a running reassignment adds do not count, so producers need not wait for their copy.
+     * Returns the effective minimum ISR size: {@code min.insync.replicas}, capped at the number of replicas. Replicas
+     * that a running reassignment adds are not counted, so that producers need not wait until they have caught up.
      */
-    public int leastInSync(int minInSync) {
+    public int effectiveMinIsr(int minInSync) {
         return Math.max(1, Math.min(minInSync, replicas.size() - addingReplicas.size()));
     }
 
@@ -173,15 +174,19 @@ public record PartitionImage(
     }
 
     /**
-     * Returns this partition with the epochs that follow those of {@code before}. The leader epoch grows if the leader
-     * changed, or if a replica was removed, so that its fetches are fenced.
+     * Returns this partition state with its epochs set to succeed {@code before}. The partition epoch is always bumped.
+     * The leader epoch is bumped if the leader has changed, or if a replica was removed, so that the removed replica's
+     * fetches are fenced.
      */
     public PartitionImage after(PartitionImage before) {
         boolean sameEpoch = leader == before.leader && replicas.containsAll(before.replicas);
         return after(before, sameEpoch ? before.leaderEpoch : before.leaderEpoch + 1);
     }
 
-    /** As {@link #after}, but it fences all earlier fetches even if the leader stays. */
+    /**
+     * Like {@link #after}, but always bumps the leader epoch. That fences all earlier fetches, even if the leader stays
+     * the same.
+     */
     public PartitionImage fencing(PartitionImage before) {
         return after(before, before.leaderEpoch + 1);
     }

@@ -248,10 +248,12 @@ final class PersistentMap<K, V> extends AbstractMap<K, V> {
     }
 
     /**
-     * One node: entries first, as key and value next to each other, then the children.
+     * A node of the hash trie. It has 32 logical positions, selected by five bits of the hash. {@code slots} holds the
+     * occupied ones: first the entries, each as a key followed by its value, then the child nodes. A collision bucket,
+     * for keys with equal hashes, has no positions and holds only entries.
      *
-     * @param entries which places hold an entry
-     * @param children which places hold a child; never both bits. A bucket of keys with one hash has no places: all its slots are entries
+     * @param entries a bitmap of the positions that hold an entry
+     * @param children a bitmap of the positions that hold a child node; disjoint from {@code entries}
      */
     private record Node(int entries, int children, Object[] slots) {
 
@@ -299,7 +301,7 @@ final class PersistentMap<K, V> extends AbstractMap<K, V> {
         private Node node;
         private int next;
 
-        /** @param skipped the children of the first node that are left out */
+        /** @param skipped a bitmap of the children of {@code root} that the iteration leaves out */
         Walk(Node root, int skipped) {
             node = root;
             open(root, skipped);

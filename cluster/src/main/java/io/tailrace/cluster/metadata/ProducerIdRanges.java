@@ -2,8 +2,9 @@
 package io.tailrace.cluster.metadata;
 
 /**
- * Divides producer ids into ranges that are too large for any cluster to use up. A cluster that imports another's
- * records jumps to a later range, so that the two never share an id, even while the other keeps allocating.
+ * Divides producer ids into ranges that are too large for any cluster to exhaust. A cluster that imports records from
+ * another cluster jumps to a later range. So the two never allocate the same id, even while the other one keeps
+ * running.
  */
 public final class ProducerIdRanges {
     private static final int BITS = 40;

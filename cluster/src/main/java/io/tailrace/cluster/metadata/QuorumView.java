@@ -18,11 +18,11 @@ public record QuorumView(int leaderId, long term, long endIndex, List<Member> vo
     }
 
     /**
-     * One node with a copy of the log.
+     * A node that replicates the metadata log.
      *
-     * @param directoryId of the folder that has it
-     * @param endIndex exclusive end of what the node is known to have committed; -1 if unknown
-     * @param silentMs how long ago the leader last heard of it; -1 if unknown
+     * @param directoryId the id of the data directory that holds its copy
+     * @param endIndex the exclusive end of the entries that the node is known to have committed; -1 if unknown
+     * @param silentMs the time since the leader last heard from the node; -1 if unknown
      */
     public record Member(int nodeId, String directoryId, long endIndex, long silentMs) {}
 }

@@ -29,7 +29,11 @@ public record RemoteImage(Optional<Uuid> storeId, Map<Uuid, Map<Integer, RemoteL
         return value != null && Boolean.parseBoolean(value.strip());
     }
 
-    /** A topic that a mirror still fills is not tiered yet, because its log may be truncated. A restore only appends. */
+    /**
+     * Returns true if the topic's segments are uploaded to the remote store. A topic that is still being mirrored is
+     * not tiered even if it enables that, because its log may be truncated. A topic that is being restored from a
+     * backup is tiered, because a restore only appends.
+     */
     public static boolean isTiered(TopicImage topic) {
         return isEnabled(topic.configs())
                 && (!ImportState.follows(topic)

@@ -5,13 +5,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The part of a partition that is in the remote store (docs/decisions/0058). It has committed records of decided
- * transactions only.
+ * The metadata of the part of a partition that tiered storage has uploaded to the remote store (docs/decisions/0058).
+ * That part has only committed records, and no open transactions.
  *
- * <p>New objects are folded into groups, and the oldest group is split again when retention reaches it. So the number of
- * spans grows with the logarithm of the number of objects.
+ * <p>The uploaded objects are described by a list of {@link RemoteSpan}s. To keep the list short, {@value
+ * RemoteSpan#FAN_OUT} adjacent spans of one level are merged into one span of the next level, called a group. The
+ * oldest group is split again when retention reaches it. So the list grows with the logarithm of the number of objects.
  *
- * @param generation the metadata version at which this log began; it names the log's folder in the store
+ * @param generation the metadata version at which this remote log was created; it names the log's folder in the store
  * @param startOffset the partition's log start offset, which may lie inside the first span
  * @param endOffset the offset at which the next object begins. A replica may delete local records below it
  * @param lastEpoch the leader epoch of the batch before {@code endOffset}, or -1 if it is unknown
@@ -28,14 +29,18 @@ public record RemoteLog(long generation, long startOffset, long endOffset, int l
         return new RemoteLog(generation, offset, offset, -1, List.of());
     }
 
-    /** Returns the size of the spans, of which the first may have deleted records. */
+    /**
+     * Returns the total size of the uploaded batches. It may include records at the front that are already below the
+     * log start offset.
+     */
     public long bytes() {
         return spans.stream().mapToLong(RemoteSpan::bytes).sum();
     }
 
     /**
-     * Returns the last spans if the next object completes groups with them. That object must list them in its index. The
-     * first span joins no group, because retention would split it again.
+     * Returns the entries at the end of this log that will be merged with the next uploaded object into one larger
+     * entry, or an empty list if no merge is due. That object must list them in its index. The first entry is never
+     * merged, because retention would soon split it again.
      */
     public List<RemoteSpan> nextSiblings() {
         int from = spans.size();
@@ -49,7 +54,12 @@ public record RemoteLog(long generation, long startOffset, long endOffset, int l
         return spans.stream().allMatch(span -> span.level() == level);
     }
 
-    /** @param object begins at {@link #endOffset}, and lists {@link #nextSiblings} */
+    /**
+     * Returns this log with a newly uploaded object added at its end.
+     *
+     * @param object must begin at {@link #endOffset}, and its index must list the entries that {@link #nextSiblings}
+     *     returns
+     */
     public RemoteLog append(RemoteSpan object, int epochOfLastBatch) {
         List<RemoteSpan> members = new ArrayList<>(nextSiblings());
         List<RemoteSpan> next = new ArrayList<>(spans.subList(0, spans.size() - members.size()));
@@ -59,7 +69,10 @@ public record RemoteLog(long generation, long startOffset, long endOffset, int l
         return new RemoteLog(generation, startOffset, object.endOffset(), epochOfLastBatch, next);
     }
 
-    /** Raises the start offset, even beyond the end, and drops the spans below it. */
+    /**
+     * Returns this log with a higher start offset, and without the uploaded objects that lie entirely below it. An
+     * offset beyond the end gives an empty log that starts there.
+     */
     public RemoteLog trim(long offset) {
         if (offset > endOffset) {
             return empty(generation, offset);
@@ -70,7 +83,10 @@ public record RemoteLog(long generation, long startOffset, long endOffset, int l
         return new RemoteLog(generation, start, endOffset, lastEpoch, kept);
     }
 
-    /** Replaces the first span, a group, with its members. */
+    /**
+     * Returns this log with its oldest entry, which summarizes many uploaded objects, replaced by the smaller entries
+     * that it was merged from. Retention can then delete them one by one.
+     */
     public RemoteLog split(List<RemoteSpan> members) {
         List<RemoteSpan> next = new ArrayList<>(members);
         next.addAll(spans.subList(1, spans.size()));

@@ -6,10 +6,10 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The change of one topic name between two images.
+ * The difference between two metadata images for one topic name.
  *
- * @param before null if the topic did not exist
- * @param now null if it no longer exists
+ * @param before the topic in the older image; null if it did not exist
+ * @param now the topic in the newer image; null if it no longer exists
  */
 public record TopicDifference(@Nullable TopicImage before, @Nullable TopicImage now) {
 

@@ -12,12 +12,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds append requests while a {@link ReplicaWindow} is full, and shares the rate between their senders by bytes
- * (self-clocked fair queueing). The requests of one sender keep their order.
+ * Queues append requests while a {@link ReplicaWindow} is full, that is, while a replica has too many unconfirmed
+ * bytes. Each sender (a client connection) gets an equal share of the bytes that pass, by self-clocked fair queueing.
+ * The requests of one sender keep their order.
  *
- * <p>A sender may pass a blocked one, so that a slow follower delays only its own partitions. It may then use only half
- * of each window. The other half is reserved for the first sender, which would otherwise starve if it needs room in
- * several windows at once.
+ * <p>A sender may overtake a blocked sender, so that a slow follower delays only its own partitions. The overtaking
+ * sender may use only half of each window. The other half is reserved for the sender at the head of the queue, which
+ * would otherwise starve if it needs room in several windows at once.
  *
  * <p>The queue has no bound of its own: the listener and the gateway bound the bytes of open requests.
  *
@@ -26,17 +27,20 @@ import org.jspecify.annotations.Nullable;
 public final class AppendQueue<T> {
 
     /**
-     * A request up to this size may exceed a full window by a little, so that a quiet producer does not wait behind a
-     * bulk load.
+     * A request up to this size may be appended although a replica's limit on unconfirmed bytes is reached, so that a
+     * low-volume producer does not wait behind a bulk load.
      */
     static final int SMALL_BYTES = 16 << 10;
 
     private static final double PASSING_USAGE = 0.5;
 
-    /** Finds the window that blocks a request. */
+    /** Finds the replica whose limit on unconfirmed bytes keeps a request from being appended. */
     @FunctionalInterface
     public interface Gate<T> {
-        /** Returns the result of {@link ReplicaWindows#blocker} for the first blocked partition of the request. */
+        /**
+         * Returns the full window that blocks the first blocked partition of the request, or null if the request may be
+         * appended. See {@link ReplicaWindows#blocker}.
+         */
         @Nullable
         ReplicaWindow blocker(T request, double maxUsage);
     }
@@ -47,10 +51,13 @@ public final class AppendQueue<T> {
         final Object sender;
         final ArrayDeque<Entry<T>> entries = new ArrayDeque<>();
 
-        /** The virtual time, in bytes, at which the first entry is due. */
+        /**
+         * The virtual finish time of this sender's first request, as in fair queueing: it advances by bytes, and the
+         * sender with the lowest value is served first.
+         */
         long due;
 
-        /** Orders flows that are due at the same time. */
+        /** Breaks ties between senders with the same virtual finish time, in the order in which they were scheduled. */
         long sequence;
 
         Flow(Object sender) {
@@ -87,7 +94,8 @@ public final class AppendQueue<T> {
     }
 
     /**
-     * Passes all requests that have room to {@code append}, which must add their bytes to the windows before it returns.
+     * Removes each queued request that no replica's window blocks any more, and passes it to {@code append}. The
+     * callback must add the request's bytes to the windows before it returns.
      *
      * @return the window that blocks the first remaining request, or null if the queue is empty
      */

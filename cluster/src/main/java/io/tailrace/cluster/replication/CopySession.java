@@ -2,14 +2,16 @@
 package io.tailrace.cluster.replication;
 
 /**
- * A follower's end of the session in which it fetches from one leader.
+ * The follower's side of its fetch session with one leader, similar to Kafka's incremental fetch sessions (KIP-227).
  *
- * <p><b>Intuition.</b> The first fetch names all partitions. Later fetches name only those that were in the last
- * response. The leader keeps the other positions, and responds when it has new data there. So each position waits
- * either here to be sent, or on the leader to be answered.
+ * <p>The first fetch sends the fetch position (offset and epoch) of every partition. Later fetches send only the
+ * positions of the partitions that were in the last response. The leader parks the other positions: it remembers them,
+ * and answers them when it has new data. So each position is either waiting on the follower to be sent, or waiting on
+ * the leader to be answered.
  *
- * <p>After a lost response it is unknown which positions the leader keeps, so a new session begins. A new session also
- * begins periodically: if a leader ever forgot a position, its partition would otherwise lag for ever.
+ * <p>After a lost response, the follower cannot know which positions the leader has parked, so it starts a new session.
+ * It also starts one periodically: if a leader ever lost a parked position, that partition would otherwise lag for
+ * ever.
  */
 public final class CopySession {
 
@@ -21,19 +23,19 @@ public final class CopySession {
         NONE,
         /** The leader does not support sessions, and has answered every partition of this fetch. */
         WITHOUT_SESSION,
-        /** The leader keeps the session, and has answered the positions for which it has new data. */
-        NEWS,
+        /** The leader knows the session, and has answered only the partitions for which it has new data. */
+        IN_SESSION,
         /** The leader does not know the session. */
         UNKNOWN
     }
 
-    /** How to treat the positions that were sent to the leader and got no response. */
+    /** What the follower does about the partitions that it has requested, but that the leader's response left out. */
     public enum Unanswered {
-        /** The leader has parked the positions, and answers them when it has new data. */
-        KEPT,
-        /** The positions are sent again after a pause. */
+        /** The follower waits: the leader remembers these fetch positions, and answers them when it has new data. */
+        PARKED,
+        /** The fetch failed, so the follower requests these partitions again after a backoff. */
         FAILED,
-        /** The positions are sent again at once. */
+        /** The session has ended, so the follower requests these partitions again without a backoff. */
         RECALLED
     }
 
@@ -49,18 +51,21 @@ public final class CopySession {
         return new FetchNumber(session, number);
     }
 
-    /** Records the outcome of the last fetch, and returns how to treat the positions that got no response. */
+    /**
+     * Records the outcome of the last fetch. Returns what the follower must do about the requested partitions that got
+     * no response: wait, or request them again.
+     */
     public Unanswered ended(Outcome outcome, long nowMs) {
         boolean wasFirst = number == 0;
-        if (outcome == Outcome.NEWS && nowMs - beganAtMs < RENEWAL_MS) {
+        if (outcome == Outcome.IN_SESSION && nowMs - beganAtMs < RENEWAL_MS) {
             number++;
-            return Unanswered.KEPT;
+            return Unanswered.PARKED;
         }
         session++;
         number = 0;
         return switch (outcome) {
             case NONE -> Unanswered.FAILED;
-            case NEWS, WITHOUT_SESSION -> Unanswered.RECALLED;
+            case IN_SESSION, WITHOUT_SESSION -> Unanswered.RECALLED;
             case UNKNOWN -> wasFirst ? Unanswered.FAILED : Unanswered.RECALLED;
         };
     }

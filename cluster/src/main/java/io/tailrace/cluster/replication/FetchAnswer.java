@@ -10,10 +10,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param error OFFSET_OUT_OF_RANGE if the two logs have no common range: the offset is outside the leader's log, or the
  *     follower's last epoch ended at or below the leader's log start
- * @param highWatermark the leader's; must be ignored after a divergence (KAFKA-14704), like {@code logStartOffset}
- * @param logStartOffset the leader's; also set with OFFSET_OUT_OF_RANGE
- * @param diverging the leader's largest epoch that is not above the follower's last one, and its end; null if the
- *     follower's log is a prefix of the leader's
+ * @param highWatermark the leader's high watermark. If the logs diverge, the follower must ignore it and
+ *     {@code logStartOffset} (KAFKA-14704)
+ * @param logStartOffset the leader's log start offset; also set with OFFSET_OUT_OF_RANGE
+ * @param diverging the leader's largest epoch that is not above the follower's last epoch, and its end offset; null if
+ *     the follower's log is a prefix of the leader's
  * @param recordsBaseOffset the base offset of the first returned batch, or -1; below the fetch offset if that lies
  *     inside a batch
  */

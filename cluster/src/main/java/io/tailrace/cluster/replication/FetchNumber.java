@@ -4,7 +4,7 @@ package io.tailrace.cluster.replication;
 /**
  * Identifies one fetch of a replication session.
  *
- * @param session chosen by the follower; increases with each session that one node process starts with a leader
+ * @param session chosen by the follower; increases with each new session between that follower process and a leader
  * @param number the fetch's sequence number. Fetch 0 starts the session, and names every partition that the follower
  *     copies from this leader
  */

@@ -19,7 +19,10 @@ public record FetchPosition(
         this(leaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset, fetchOffset);
     }
 
-    /** Returns true if both ask for the same records. A response repeats a position without its synced offset. */
+    /**
+     * Returns true if both positions are equal apart from {@code syncedOffset}. That field is ignored because the
+     * leader does not echo it in its response.
+     */
     boolean hasSameOffsets(FetchPosition other) {
         return leaderEpoch == other.leaderEpoch
                 && fetchOffset == other.fetchOffset

@@ -13,9 +13,9 @@ public sealed interface FollowerEffect {
     record Truncate(long offset, boolean belowHighWatermark) implements FollowerEffect {}
 
     /**
-     * Delete all records and restart the log at this offset, because the leader has nothing older.
+     * Delete all records and restart the empty log at this offset, because the leader has no older records.
      *
-     * @param belowHighWatermark as for {@link Truncate}
+     * @param belowHighWatermark true if committed records are removed, which is legal only after an unclean election
      */
     record RestartAt(long offset, boolean belowHighWatermark) implements FollowerEffect {}
 
@@ -28,7 +28,7 @@ public sealed interface FollowerEffect {
     /** Sync the log, and report {@link FollowerEvent.Synced}. */
     record Sync() implements FollowerEffect {}
 
-    /** Readers of this replica may see up to here (exclusive). */
+    /** Let consumers of this replica read up to this offset (exclusive). */
     record AdvanceHighWatermark(long highWatermark) implements FollowerEffect {}
 
     /** Raise the log start offset to the leader's. */

@@ -6,25 +6,34 @@ import org.apache.kafka.common.protocol.Errors;
 /** An input event of a {@link FollowerReplica}. */
 public sealed interface FollowerEvent {
 
-    /** Another node leads from now on. An epoch that is already followed, or an older one, is ignored. */
+    /**
+     * This node now follows the given leader. The event is ignored if its epoch is older than the current one, or is
+     * already being followed.
+     */
     record Followed(int leaderId, int leaderEpoch) implements FollowerEvent {}
 
     /** There is no leader to follow: this node leads, the partition has no leader, or the replica is gone. */
     record Unfollowed() implements FollowerEvent {}
 
-    /** The position was sent to the leader. */
+    /** A fetch request with this position was sent to the leader. */
     record Asked(FetchPosition position) implements FollowerEvent {}
 
-    /** The leader answered a position. Answers to any position but the last one sent are ignored. */
+    /**
+     * The leader has responded to the fetch at this position. The event is ignored unless this is the position that was
+     * sent last.
+     */
     record Answered(FetchPosition position, FetchAnswer answer) implements FollowerEvent {}
 
-    /** The fetch failed, so this position gets no response. */
+    /** The fetch request that carried this position has failed, so no response will arrive. */
     record Unanswered(FetchPosition position) implements FollowerEvent {}
 
-    /** The leader no longer has the fetch position that was sent, so it must be sent again without a backoff. */
+    /**
+     * The fetch session has ended, and the leader has forgotten the pending fetch of this partition. The follower must
+     * send the fetch again, without a backoff.
+     */
     record Recalled() implements FollowerEvent {}
 
-    /** The log took the batches, or a part of them. */
+    /** The fetched batches, or some of them, were written to the local log. */
     record Written() implements FollowerEvent {}
 
     /** The log refused the batches. */
@@ -33,6 +42,9 @@ public sealed interface FollowerEvent {
     /** The log's durable end offset has advanced. */
     record Synced() implements FollowerEvent {}
 
-    /** The next fetch must not wait for the running sync. All fetched batches must have been written. */
+    /**
+     * The follower may send its next fetch while the sync of the last records is still running. All fetched batches
+     * must have been written.
+     */
     record Pipelined() implements FollowerEvent {}
 }

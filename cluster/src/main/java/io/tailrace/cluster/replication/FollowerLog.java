@@ -18,6 +18,6 @@ public interface FollowerLog {
     /** Returns the latest leader epoch in the log's history, or -1. */
     int latestEpoch();
 
-    /** Returns the largest epoch at most {@code leaderEpoch} in the log, and where it ends. */
+    /** Returns the largest epoch in the log that is not above {@code leaderEpoch}, and its end offset. */
     EpochEnd epochEnd(int leaderEpoch);
 }

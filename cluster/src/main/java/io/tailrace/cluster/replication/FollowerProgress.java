@@ -6,11 +6,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The leader's view of one follower, derived from its fetches.
  *
- * <p>A follower fetches at its log end offset. It counts as <em>caught up</em> at the latest time at which it had all
- * of the leader's records. A fetch at the leader's end proves that until the leader's next write. A fetch at the end
- * that the leader had during the previous fetch proves it for the time of that fetch. So a follower that keeps pace
- * with the producers stays in sync although it never reaches the end, and an idle follower need not fetch to stay in
- * sync. A follower that has reported no sync of its written records for too long is never caught up.
+ * <p>As in Kafka, a follower was last <em>caught up</em> at the latest time at which it had all of the leader's
+ * records. A fetch at the leader's log end offset means that it is caught up until the leader's next write. A fetch at
+ * the log end offset that the leader had during the previous fetch means that it was caught up at the time of that
+ * previous fetch. So a follower that keeps pace with the producers stays in the ISR although it never reaches the end,
+ * and the follower of an idle partition need not fetch to stay in the ISR.
+ *
+ * <p>A follower does not count as caught up if it has written records and has not reported their sync for too long.
  */
 final class FollowerProgress {
 
@@ -25,12 +27,15 @@ final class FollowerProgress {
     private long leaderEndAtLastFetch = -1;
     private int lastFetchedEpoch = -1;
 
-    // The mark: the leader's log end offset at an earlier fetch, and the time of that fetch. A new mark is set when the
-    // follower has reached this one.
+    // A checkpoint for measuring lag: the leader's log end offset at an earlier fetch, and the time of that fetch. When
+    // the follower reaches this offset, a new checkpoint is taken.
     private long markOffset = -1;
     private long markMs = NEVER;
 
-    /** The time at which the leader's log ended at the last mark that the follower has reached. */
+    /**
+     * The follower has all records that the leader had at this time. It is the time of the last checkpoint
+     * ({@code markOffset}) that the follower has reached.
+     */
     private long reachedMarkMs = NEVER;
 
     /** True if the follower has reached the leader's end, and the leader has written nothing since. */
@@ -39,7 +44,10 @@ final class FollowerProgress {
     /** The time since which the follower has had unsynced records without reporting a sync, or {@link #NEVER}. */
     private long unsyncedSinceMs = NEVER;
 
-    /** The fetch session in which the follower's position is parked on this leader, or null. */
+    /**
+     * The fetch session in which this leader remembers the follower's fetch position until there is new data. Null if
+     * the position is not parked in this way.
+     */
     private @Nullable FollowerSession<?> session;
 
     /**
@@ -68,12 +76,15 @@ final class FollowerProgress {
         return brokerEpoch;
     }
 
-    /** Records a fetch. A fetch from a later start of the node resets the progress; one from an earlier start is stale. */
+    /**
+     * Records a fetch from the follower. A higher broker epoch means that the follower has restarted, and resets its
+     * progress. A fetch with a lower broker epoch is stale, and is ignored.
+     */
     void fetched(LeaderEvent.FollowerFetched<?> fetch, long nowMs) {
         if (fetch.brokerEpoch() < brokerEpoch) {
             return;
         }
-        release();
+        unpark();
         if (fetch.brokerEpoch() > brokerEpoch) {
             lastCaughtUpMs = brokerEpoch < 0 ? lastCaughtUpMs : NEVER;
             brokerEpoch = fetch.brokerEpoch();
@@ -133,8 +144,9 @@ final class FollowerProgress {
     }
 
     /**
-     * Returns true if the follower lacks records that are older than {@code lagMs}. Under a steady load it may always be
-     * several responses behind, and so never be caught up, although it has every record a moment later.
+     * Returns true if the follower lacks records that are older than {@code lagMs}. This is more lenient than
+     * {@link #isCaughtUp}: under steady load, a healthy follower may always be several responses behind, although it
+     * gets every record a moment after it was written.
      */
     boolean isLagging(long leaderEndOffset, long nowMs, long lagMs) {
         return !isCaughtUp(leaderEndOffset, nowMs, lagMs) && nowMs - reachedMarkMs > lagMs;
@@ -152,25 +164,31 @@ final class FollowerProgress {
                 : "it copies too slowly and is " + (leaderEndOffset - endOffset) + " offsets behind";
     }
 
-    /** Parks the follower's fetch position at the leader's log end, so that the follower need not send it again. */
-    void keep(FollowerSession<?> in, int epochOfLastRecord) {
+    /**
+     * Parks the follower's fetch position, which is at the leader's log end. The leader remembers the position and
+     * answers it when there is new data, so the follower need not repeat it in each fetch.
+     */
+    void park(FollowerSession<?> in, int epochOfLastRecord) {
         session = in;
         lastFetchedEpoch = epochOfLastRecord;
     }
 
-    boolean isKept() {
+    boolean isParked() {
         return session != null;
     }
 
-    /** Unparks the follower's fetch position. Returns the session in which it was parked, or null. */
+    /**
+     * Stops remembering the follower's fetch position for a later response. Returns the fetch session in which the
+     * position was parked, or null if it was not parked.
+     */
     @Nullable
-    FollowerSession<?> release() {
+    FollowerSession<?> unpark() {
         FollowerSession<?> past = session;
         session = null;
         return past;
     }
 
-    /** Returns the last position that the follower sent. */
+    /** Returns the fetch position (offsets and epoch) that the follower sent last. */
     FetchPosition position(int leaderEpoch) {
         return new FetchPosition(leaderEpoch, endOffset, lastFetchedEpoch, logStartOffset);
     }

@@ -58,10 +58,13 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
     private long readyAtMs;
     private @Nullable FetchPosition asked;
 
-    /** The durable end offset in the last position that was sent. */
+    /** The durable end offset that this follower reported to the leader in its last fetch. */
     private long reportedSyncedOffset = Long.MAX_VALUE;
 
-    /** The leader's offsets from the last response. They are applied once its records are in the log. */
+    /**
+     * The high watermark and log start offset from the leader's last response. The follower adopts them once it has
+     * written the records of that response.
+     */
     private long leaderHighWatermark = -1;
 
     private long leaderLogStart = -1;
@@ -102,27 +105,33 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         return requestedEpoch < leaderEpoch ? Errors.FENCED_LEADER_EPOCH : Errors.UNKNOWN_LEADER_EPOCH;
     }
 
-    /** Returns true if the next {@link #position} waits for an append or a sync. */
+    /** Returns true if the next fetch must wait until the fetched records are appended and synced. */
     public boolean isSyncing() {
         return state == State.SYNCING;
     }
 
-    /** Returns true if the leader waits for records that are written here, but not durable yet. */
+    /**
+     * Returns true if this follower has written records that it has not synced yet. The leader cannot commit them until
+     * it has.
+     */
     public boolean owesSync() {
         return isFollowing() && hasUnsynced();
     }
 
-    /** Returns true if a position could now report records that have become durable since the last one. */
+    /**
+     * Returns true if more records have become durable since the last fetch, and no backoff keeps the follower from
+     * reporting that to the leader.
+     */
     public boolean hasUnreportedSync(long nowMs) {
         return nowMs >= readyAtMs && log.durableEndOffset() > reportedSyncedOffset;
     }
 
-    /** Returns true if the position was sent to the leader, which responds when it has new data. */
+    /** Returns true if a fetch of this partition was sent to the leader and has not been answered yet. */
     public boolean isAsking() {
         return state == State.ASKED;
     }
 
-    /** Returns the position that was sent to the leader; null unless {@link #isAsking}. */
+    /** Returns the position of the fetch that awaits the leader's response, or null if there is none. */
     public @Nullable FetchPosition asked() {
         return asked;
     }
@@ -137,7 +146,8 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
     }
 
     /**
-     * Returns the time at which the backoff ends, or Long.MAX_VALUE if {@link #position} waits for an event instead.
+     * Returns the time from which the next fetch may be sent, which is the end of any backoff. Returns Long.MAX_VALUE
+     * while the follower is idle, or waits for a response or a sync.
      */
     public long readyAtMs() {
         return state == State.READY ? readyAtMs : Long.MAX_VALUE;
@@ -246,7 +256,8 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         List<FollowerEffect> effects = new ArrayList<>();
         if (answer.recordsBaseOffset() < log.logEndOffset()) {
             if (log.logStartOffset() < log.logEndOffset()) {
-                return pause(nowMs); // a correct leader never sends this
+                // A correct leader never sends a batch that overlaps the records of the follower.
+                return pause(nowMs);
             }
             restartAt(answer.recordsBaseOffset(), effects); // the log must start at a batch boundary
         }
@@ -256,8 +267,9 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
     }
 
     /**
-     * Truncates to the earlier of the leader's and the local end of the diverging epoch. If the local log lacks that
-     * epoch, truncates to the end of the previous one.
+     * Truncates the log after the leader has reported a divergence. The new end is the smaller of the diverging epoch's
+     * end offsets on the leader and on this follower. If this follower lacks that epoch, it is the end of the previous
+     * local epoch.
      */
     private List<FollowerEffect> onDivergence(EpochEnd leaders, FetchPosition position) {
         EpochEnd ours = log.epochEnd(leaders.epoch());
@@ -304,8 +316,8 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         boolean advanced = highWatermark.advanceTo(known);
         long start = Math.min(leaderLogStart, highWatermark.offset());
         if (start > log.logStartOffset()) {
-            // Raise the log start first, because records below the leader's log start were never compared and must not
-            // be read.
+            // Raise the log start offset before the high watermark. Local records below the leader's log start were
+            // never checked against the leader's, so consumers must not see them.
             effects.add(new FollowerEffect.AdvanceLogStart(start));
         }
         if (advanced) {

@@ -5,17 +5,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The leader's side of one follower's fetch session. Each {@link LeaderReplica} parks the follower's fetch position for
- * its own partition; this class collects the positions with new data until the next response.
+ * The leader's side of one follower's fetch session. While a partition has no new data, its {@link LeaderReplica}
+ * remembers the follower's fetch position. When data arrives, the position is added here, so that the next response to
+ * the follower includes that partition.
  *
- * @param <P> the host's handle for a position
+ * @param <P> the host's handle for a fetch position
  */
 public final class FollowerSession<P> {
 
     private final long brokerEpoch;
     private final long id;
     private int lastNumber;
-    private List<P> news = new ArrayList<>();
+    private List<P> answerable = new ArrayList<>();
 
     FollowerSession(long brokerEpoch, long id) {
         this.brokerEpoch = brokerEpoch;
@@ -35,15 +36,15 @@ public final class FollowerSession<P> {
         return true;
     }
 
-    /** Adds a parked fetch position for which the leader now has new data. */
+    /** Queues a partition's fetch position for the next response, because the leader now has new data for it. */
     public void add(P position) {
-        news.add(position);
+        answerable.add(position);
     }
 
-    /** Removes and returns the positions that were added since the last call. */
-    public List<P> takeNews() {
-        List<P> taken = news;
-        news = new ArrayList<>();
+    /** Removes and returns the fetch positions that the next response must answer. */
+    public List<P> takeAnswerable() {
+        List<P> taken = answerable;
+        answerable = new ArrayList<>();
         return taken;
     }
 }

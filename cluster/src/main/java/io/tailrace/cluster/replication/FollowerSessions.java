@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The newest fetch session of each follower of this node.
  *
- * @param <P> the host's handle for a position
+ * @param <P> the host's handle for a fetch position
  */
 public final class FollowerSessions<P> {
 

@@ -2,15 +2,18 @@
 package io.tailrace.cluster.replication;
 
 /**
- * Limits the bytes that a shard has copied and not synced yet. While there is room, the follower fetches the next records
- * during the sync of the last ones (docs/decisions/0062).
+ * Limits the bytes that a shard has fetched from leaders and not synced yet. While there is room, the follower fetches
+ * the next records during the sync of the last ones (docs/decisions/0062).
  *
- * <p>The limit is the amount that the disk syncs in {@value #TARGET_DELAY_MS} ms. So a slow disk gets one response at a time,
- * and producers never wait behind a large backlog of copies.
+ * <p>The limit is the amount that the disk syncs in {@value #TARGET_DELAY_MS} ms. So a slow disk gets one response at a
+ * time, and producers' syncs never wait behind a large backlog of replicated records.
  */
 public final class FollowerWindow {
 
-    /** A smaller response is synced before the next fetch, because a further exchange would cost more than it gains. */
+    /**
+     * The records of a response below this size are synced before the next fetch is sent. Fetching during the sync
+     * takes an extra round trip to report the sync, which pays off only for large responses.
+     */
     public static final int MIN_PIPELINED_BYTES = 256 << 10;
 
     private static final long TARGET_DELAY_MS = 100;

@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  * <em>maximal</em> set counts, the union of both: a record is committed when all of these have it (KIP-497). The next
  * proposal waits for the outcome of the last one.
  *
- * <p>A leader of an earlier release may have listed replicas as late. They count as synced copies only when the controller has
- * emptied that list.
+ * <p>Earlier releases could list an ISR member as <em>late</em> in the metadata, which means that it may not have
+ * synced all committed records. Such a replica does not count towards {@code min.insync.replicas} until the controller
+ * has cleared that list.
  */
 final class InSyncReplicas {
 
@@ -22,11 +23,16 @@ final class InSyncReplicas {
 
     private final List<Integer> late;
 
-    /** Equal to {@link #late} unless a pending proposal changes it. */
+    /**
+     * The ISR members that the pending proposal lists as late, that is, as possibly not having synced all committed
+     * records. Equal to {@link #late} if no proposal clears that list.
+     */
     private List<Integer> proposedLate;
 
     /**
-     * @param late a subset of {@code committed}
+     * @param committed the ISR in the metadata log
+     * @param late the members of {@code committed} that an earlier release has listed as possibly not having synced all
+     *     committed records
      */
     InSyncReplicas(List<Integer> committed, List<Integer> late) {
         this.committed = List.copyOf(committed);
@@ -48,8 +54,11 @@ final class InSyncReplicas {
         return proposed != null;
     }
 
-    /** Returns true if the controller may count this node as in sync. */
-    boolean mayHold(int nodeId) {
+    /**
+     * Returns true if the node is in the committed ISR or in the proposed one, so that the controller may regard it as
+     * in sync.
+     */
+    boolean isInMaximalIsr(int nodeId) {
         return committed.contains(nodeId) || (proposed != null && proposed.contains(nodeId));
     }
 
@@ -58,7 +67,7 @@ final class InSyncReplicas {
     }
 
     /** Returns true if fewer replicas than the minimum are known to have every committed record on disk. */
-    boolean hasFewerDisksThan(int minimum) {
+    boolean hasFewerSyncedThan(int minimum) {
         return committed.size() - late.size() < minimum;
     }
 

@@ -11,7 +11,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 public sealed interface LeaderEffect<T> {
 
-    /** Give the batches of this ticket to the log, and report back by {@link LeaderEvent.Staged}. */
+    /** Append the batches of this request to the log, and then report {@link LeaderEvent.Staged}. */
     record Append<T>(T ticket) implements LeaderEffect<T> {}
 
     /** Acknowledge the batches to the producer. */
@@ -24,13 +24,14 @@ public sealed interface LeaderEffect<T> {
     record AdvanceHighWatermark<T>(long highWatermark) implements LeaderEffect<T> {}
 
     /**
-     * Send an ISR change to the controller, and report {@link LeaderEvent.AlterIsrAnswered} with the same epochs. If it
-     * fails, a later {@link LeaderEvent.Ticked} repeats it.
+     * Send an ISR change to the controller, and report {@link LeaderEvent.AlterIsrAnswered} with the same epochs. If
+     * the request fails, the leader repeats this effect at a later {@link LeaderEvent.Ticked}.
      *
      * @param leaderEpoch must match the controller's
      * @param partitionEpoch must match the controller's, which then increments it
      * @param inSyncReplicas including the leader
-     * @param late the replicas that stay listed as late
+     * @param late the ISR members that remain marked in the metadata as possibly not having synced all committed
+     *     records. Only earlier releases add such marks
      */
     record AlterIsr<T>(int leaderEpoch, int partitionEpoch, List<InSyncReplica> inSyncReplicas, List<Integer> late)
             implements LeaderEffect<T> {
@@ -39,17 +40,19 @@ public sealed interface LeaderEffect<T> {
             late = List.copyOf(late);
         }
 
-        /** Creates a change without late replicas. */
+        /** Creates an ISR change in which every member has synced all committed records. */
         public AlterIsr(int leaderEpoch, int partitionEpoch, List<InSyncReplica> inSyncReplicas) {
             this(leaderEpoch, partitionEpoch, inSyncReplicas, List.of());
         }
     }
 
     /**
-     * Answer a fetch position that this leader had parked ({@link LeaderReplica#keeps}), because there is new data. The
-     * position is then no longer parked.
+     * Send the follower a response for this partition, because there is new data. The leader had parked the follower's
+     * fetch position, that is, remembered it without responding ({@link LeaderReplica#hasParked}). After this effect
+     * the position is no longer parked.
      *
-     * @param session the session in which the follower sent it; a newer session resends the position anyway
+     * @param session the fetch session in which the follower sent the position. If the follower has started a newer
+     *     session, it sends the position again anyway
      */
     record Answer<T>(int followerId, FetchPosition position, FollowerSession<?> session) implements LeaderEffect<T> {}
 

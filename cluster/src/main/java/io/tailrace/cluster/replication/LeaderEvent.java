@@ -28,10 +28,18 @@ public sealed interface LeaderEvent<T> {
     /** This node leads no longer, or the partition is gone. */
     record Resigned<T>(Errors error) implements LeaderEvent<T> {}
 
-    /** A request to append. @param leaderEpoch the epoch that the sender expects, or -1 */
+    /**
+     * A producer asks to append batches.
+     *
+     * @param ticket the host's handle for the request, which the effects pass back
+     * @param leaderEpoch the epoch that the sender expects, or -1
+     */
     record AppendRequested<T>(T ticket, short acks, int leaderEpoch) implements LeaderEvent<T> {}
 
-    /** The log took the batches of a ticket, or had them already; they end at {@code endOffset} (exclusive). */
+    /**
+     * The batches of an append request were added to the log, or were already in it as duplicates. They end at
+     * {@code endOffset} (exclusive), and may not be durable yet.
+     */
     record Staged<T>(T ticket, short acks, long endOffset) implements LeaderEvent<T> {}
 
     /** The local log is durable up to here (exclusive). */
@@ -54,7 +62,8 @@ public sealed interface LeaderEvent<T> {
      * @param fetchOffset where its log ends (exclusive)
      * @param logEndOffset of the local log at this moment
      * @param logStartOffset of the follower's log
-     * @param keeping the session data for keeping the position; null if the fetch must always be answered
+     * @param inSession the data that the leader needs to remember this fetch and answer it later; null if the fetch is
+     *     not in a session and must be answered now
      * @param syncedOffset the end of its durable records (exclusive)
      */
     record FollowerFetched<T>(
@@ -64,7 +73,7 @@ public sealed interface LeaderEvent<T> {
             long fetchOffset,
             long logEndOffset,
             long logStartOffset,
-            @Nullable Keeping keeping,
+            @Nullable SessionFetch inSession,
             long syncedOffset)
             implements LeaderEvent<T> {
 
@@ -76,8 +85,8 @@ public sealed interface LeaderEvent<T> {
                 long fetchOffset,
                 long logEndOffset,
                 long logStartOffset,
-                @Nullable Keeping keeping) {
-            this(nodeId, brokerEpoch, leaderEpoch, fetchOffset, logEndOffset, logStartOffset, keeping, fetchOffset);
+                @Nullable SessionFetch inSession) {
+            this(nodeId, brokerEpoch, leaderEpoch, fetchOffset, logEndOffset, logStartOffset, inSession, fetchOffset);
         }
 
         /** Creates the event for a fetch outside a session, which is always answered. */
@@ -93,16 +102,17 @@ public sealed interface LeaderEvent<T> {
     }
 
     /**
-     * The extra data of a fetch in a session.
+     * The data that the leader needs to remember a follower's fetch in a session, and answer it when there are new
+     * records.
      *
      * @param lastFetchedEpoch the epoch of the follower's last record
      * @param highWatermark the high watermark known to the follower
      */
-    record Keeping(FollowerSession<?> session, int lastFetchedEpoch, long highWatermark) {}
+    record SessionFetch(FollowerSession<?> session, int lastFetchedEpoch, long highWatermark) {}
 
     /**
-     * The log has grown or its start has advanced. Followers whose fetch positions are parked need a response, and are
-     * no longer at the end.
+     * The leader's log has grown, or its start offset has advanced. Followers that were waiting at the log end now need
+     * a response.
      */
     record LogChanged<T>() implements LeaderEvent<T> {}
 

@@ -50,11 +50,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Epochs.</b> A request that names a leader epoch must name the current one (KIP-320). A lower one gets
  * FENCED_LEADER_EPOCH: the sender is behind. A higher one gets UNKNOWN_LEADER_EPOCH: this node is behind.
  *
- * <table>
- * <caption>States</caption>
- * <tr><td>not leading</td><td>refuses all; entered at the start and by {@code Resigned}; left by {@code Elected}</td></tr>
- * <tr><td>leading</td><td>entered by {@code Elected}, also with a higher epoch; left by {@code Resigned}</td></tr>
- * </table>
+ * <p>The machine rejects all appends before {@code Elected} and after {@code Resigned}.
  *
  * @param <T> the host's handle for a waiting append; handed back unread
  */
@@ -67,10 +63,9 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     private final long replicaLagMaxMs;
     private final HighWatermark highWatermark;
 
-    /** The appends that wait for the local disk (acks=1). */
+    // The appends that wait for the local sync (acks=1), and those that wait for the high watermark (acks=all).
     private final WaitingAppends<T> awaitingDisk = new WaitingAppends<>();
 
-    /** The appends that wait for the high watermark (acks=all). */
     private final WaitingAppends<T> awaitingReplicas = new WaitingAppends<>();
 
     /**
@@ -87,17 +82,14 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     private boolean proposalUnsent;
 
     /**
-     * True if the pending proposal was sent at least once without a response, and so may still reach the controller.
+     * True if an attempt to send the pending ISR change got no response. That attempt may still reach the controller.
      */
     private boolean proposalLost;
 
     private long epochStartOffset;
     private long durableEndOffset;
 
-    /**
-     * @param highWatermark shared with this partition's {@link FollowerReplica}
-     * @param replicaLagMaxMs {@code replica.lag.time.max.ms}
-     */
+    /** @param highWatermark shared with this partition's {@link FollowerReplica} */
     public LeaderReplica(int nodeId, HighWatermark highWatermark, long replicaLagMaxMs) {
         this.nodeId = nodeId;
         this.highWatermark = highWatermark;
@@ -145,30 +137,34 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     }
 
     /**
-     * Returns true if this leader has parked the follower's last fetch position. The follower then does not repeat it,
-     * and gets no response for this partition until there is new data ({@link LeaderEffect.Answer}).
+     * Returns true if this leader has parked the follower's fetch position, that is, remembers it until there is new
+     * data. Meanwhile the follower leaves the partition out of its fetches, and the leader leaves it out of its
+     * responses. {@link LeaderEffect.Answer} ends this state.
      */
-    public boolean keeps(int followerId) {
+    public boolean hasParked(int followerId) {
         FollowerProgress follower = followers.get(followerId);
-        return follower != null && follower.isKept();
+        return follower != null && follower.isParked();
     }
 
     List<Integer> replicas() {
         return replicas.replicas();
     }
 
-    /** Returns true if the node is in sync, or has been proposed. */
+    /** Returns true if the node is in the ISR, or in a pending proposal to change the ISR. */
     boolean isInSync(int node) {
-        return inSync.mayHold(node);
+        return inSync.isInMaximalIsr(node);
     }
 
-    /** Describes how far a follower is behind, for the log. */
+    /** Describes how far a follower is behind, for use in a log message. */
     public String describeLag(int followerId, long logEndOffset, long nowMs) {
         FollowerProgress follower = followers.get(followerId);
         return follower == null ? "it is not a replica" : follower.describeLag(logEndOffset, nowMs, replicaLagMaxMs);
     }
 
-    /** Returns true if {@link LeaderEvent.LogChanged} concerns any follower. */
+    /**
+     * Returns true if any follower has fetched up to the log end. Only then must the host send
+     * {@link LeaderEvent.LogChanged} when the log changes.
+     */
     public boolean hasFollowerAtEnd() {
         for (FollowerProgress follower : followers.values()) {
             if (follower.isAtEnd()) {
@@ -199,7 +195,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             case LeaderEvent.LogChanged<T> changed -> {
                 List<LeaderEffect<T>> effects = new ArrayList<>(0);
                 followers.values().forEach(it -> it.leaveBehind(nowMs));
-                answerKept(effects);
+                answerParked(effects);
                 yield effects;
             }
             case LeaderEvent.Elected<T> elected -> onElected(elected, nowMs);
@@ -252,7 +248,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         }
         List<LeaderEffect<T>> effects = new ArrayList<>();
         if (leading) {
-            answerKept(effects);
+            answerParked(effects);
             refuseAll(effects, Errors.NOT_LEADER_OR_FOLLOWER);
         }
         leading = true;
@@ -273,7 +269,8 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         followers.keySet().retainAll(changed.replicas());
         for (int replica : changed.replicas()) {
             if (replica != nodeId) {
-                followers.computeIfAbsent(replica, added -> new FollowerProgress(inSync.mayHold(replica), nowMs));
+                followers.computeIfAbsent(
+                        replica, added -> new FollowerProgress(inSync.isInMaximalIsr(replica), nowMs));
             }
         }
     }
@@ -283,11 +280,12 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             return List.of();
         }
         List<LeaderEffect<T>> effects = new ArrayList<>();
-        answerKept(effects);
+        answerParked(effects);
         if (changed.partitionEpoch() > replicas.partitionEpoch()) {
             follow(changed, nowMs);
         } else if (changed.partitionEpoch() == replicas.partitionEpoch()) {
-            replicas = changed; // brokers or the minimum changed; a pending proposal stays valid
+            // only broker epochs or the minimum ISR changed; a proposal stays valid
+            replicas = changed;
         }
         if (inSync.isBelow(replicas.minInSyncReplicas())) {
             awaitingReplicas.all(
@@ -311,41 +309,44 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         }
         advance(effects, nowMs);
         proposeNoneLate(effects);
-        LeaderEvent.Keeping keeping = fetched.keeping();
-        if (keeping != null && hasNothingToSay(fetched, follower, keeping)) {
-            follower.keep(keeping.session(), keeping.lastFetchedEpoch());
+        LeaderEvent.SessionFetch inSession = fetched.inSession();
+        if (inSession != null && mayPark(fetched, follower, inSession)) {
+            follower.park(inSession.session(), inSession.lastFetchedEpoch());
         }
         return effects;
     }
 
-    /** Returns true if this fetch could be repeated for ever without an effect or a new response. */
-    private boolean hasNothingToSay(
-            LeaderEvent.FollowerFetched<T> fetched, FollowerProgress follower, LeaderEvent.Keeping keeping) {
+    /**
+     * Returns true if the follower is in the ISR and fully up to date, so that repeating this fetch would change
+     * nothing on either side. The leader can then remember the fetch, and answer it when there is new data.
+     */
+    private boolean mayPark(
+            LeaderEvent.FollowerFetched<T> fetched, FollowerProgress follower, LeaderEvent.SessionFetch inSession) {
         long end = fetched.logEndOffset();
         return fetched.fetchOffset() == end
                 && follower.endOffset() == end
                 && fetched.syncedOffset() == end
                 && follower.logStartOffset() == fetched.logStartOffset()
                 && highWatermark.offset() == end
-                && keeping.highWatermark() == end
+                && inSession.highWatermark() == end
                 && !inSync.isPending()
-                && inSync.mayHold(fetched.nodeId())
+                && inSync.isInMaximalIsr(fetched.nodeId())
                 && follower.brokerEpoch() == fetched.brokerEpoch()
                 && replicas.isEligible(fetched.nodeId(), fetched.brokerEpoch());
     }
 
-    private boolean hasMoreThanKept(long logEndOffset) {
+    private boolean hasRecordsForParked(long logEndOffset) {
         for (FollowerProgress follower : followers.values()) {
-            if (follower.isKept() && follower.endOffset() != logEndOffset) {
+            if (follower.isParked() && follower.endOffset() != logEndOffset) {
                 return true;
             }
         }
         return false;
     }
 
-    private void answerKept(List<LeaderEffect<T>> effects) {
+    private void answerParked(List<LeaderEffect<T>> effects) {
         followers.forEach((node, follower) -> {
-            FollowerSession<?> session = follower.release();
+            FollowerSession<?> session = follower.unpark();
             if (session != null) {
                 effects.add(new LeaderEffect.Answer<>(node, follower.position(leaderEpoch()), session));
             }
@@ -353,10 +354,14 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     }
 
     private boolean mayJoin(int follower, FollowerProgress progress) {
-        return !inSync.isPending() && !inSync.mayHold(follower) && hasSyncedCommitted(follower, progress);
+        return !inSync.isPending() && !inSync.isInMaximalIsr(follower) && hasSyncedCommitted(follower, progress);
     }
 
-    /** @param progress null for this node */
+    /**
+     * Returns true if the replica has synced all committed records and is eligible for the ISR.
+     *
+     * @param progress the follower's progress, or null if the replica is this leader
+     */
     private boolean hasSyncedCommitted(int node, @Nullable FollowerProgress progress) {
         long committed = Math.max(highWatermark.offset(), epochStartOffset);
         return progress == null
@@ -378,8 +383,8 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             return List.of();
         }
         List<LeaderEffect<T>> effects = new ArrayList<>();
-        if (hasMoreThanKept(logEndOffset)) {
-            answerKept(effects);
+        if (hasRecordsForParked(logEndOffset)) {
+            answerParked(effects);
         }
         if (proposalUnsent) {
             proposalUnsent = false;
@@ -393,7 +398,8 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
                 effects.add(proposal());
             }
         }
-        advance(effects, nowMs); // a follower that was about to join may have fallen behind
+        // a follower that was about to join the ISR may have fallen behind
+        advance(effects, nowMs);
         proposeNoneLate(effects);
         return effects;
     }
@@ -453,7 +459,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
 
     private List<LeaderEffect<T>> onResigned(LeaderEvent.Resigned<T> resigned) {
         List<LeaderEffect<T>> effects = new ArrayList<>();
-        answerKept(effects);
+        answerParked(effects);
         leading = false;
         followers = Collections.emptySortedMap();
         refuseAll(effects, resigned.error());
@@ -462,7 +468,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
 
     private List<LeaderEffect<T>> onWriteFailed(LeaderEvent.WriteFailed<T> failed) {
         List<LeaderEffect<T>> effects = new ArrayList<>();
-        answerKept(effects);
+        answerParked(effects);
         for (WaitingAppends<T> waiting : List.of(awaitingDisk, awaitingReplicas)) {
             waiting.lost(
                     failed.logEndOffset(), ticket -> effects.add(new LeaderEffect.Refuse<>(ticket, failed.error())));
@@ -471,16 +477,18 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     }
 
     /**
-     * Resets the followers' progress after a mirrored log was truncated. Their next fetch compares the source's epochs.
+     * Resets the followers' progress after this leader's log was truncated to match the cluster that it mirrors. The
+     * followers detect the truncation at their next fetch, by the leader epochs that the batches have kept from the
+     * source cluster.
      */
     private List<LeaderEffect<T>> onRealigned(long logEndOffset, long nowMs) {
         List<LeaderEffect<T>> effects = new ArrayList<>();
-        answerKept(effects);
+        answerParked(effects);
         refuseAll(effects, Errors.NOT_LEADER_OR_FOLLOWER);
         highWatermark.truncateTo(logEndOffset);
         durableEndOffset = Math.min(durableEndOffset, logEndOffset);
         epochStartOffset = Math.min(epochStartOffset, logEndOffset);
-        followers.replaceAll((node, before) -> new FollowerProgress(inSync.mayHold(node), nowMs));
+        followers.replaceAll((node, before) -> new FollowerProgress(inSync.isInMaximalIsr(node), nowMs));
         return effects;
     }
 
@@ -490,14 +498,14 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     }
 
     private void advance(List<LeaderEffect<T>> effects, long nowMs) {
-        if (inSync.hasFewerDisksThan(replicas.minInSyncReplicas())) {
+        if (inSync.hasFewerSyncedThan(replicas.minInSyncReplicas())) {
             return;
         }
         long committed = durableEndOffset;
         for (Map.Entry<Integer, FollowerProgress> entry : followers.entrySet()) {
             FollowerProgress follower = entry.getValue();
             int node = entry.getKey();
-            if (inSync.mayHold(node) || isAboutToJoin(node, follower, nowMs)) {
+            if (inSync.isInMaximalIsr(node) || isAboutToJoin(node, follower, nowMs)) {
                 committed = Math.min(committed, follower.syncedOffset());
             }
         }

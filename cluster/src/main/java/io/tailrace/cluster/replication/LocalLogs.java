@@ -7,7 +7,10 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
-/** The read-only view that {@link ReplicaRoles} has of a node's disks. Only effects change them. */
+/**
+ * The read-only view that {@link ReplicaRoles} has of the logs on a node's disks. The logs change only when the host
+ * performs a {@link RoleEffect}.
+ */
 public interface LocalLogs {
 
     /** Visits every log, offline ones too, with the id of its topic. */

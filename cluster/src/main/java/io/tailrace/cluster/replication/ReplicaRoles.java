@@ -83,8 +83,8 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
     private final Set<TopicIdPartition> corruptDeleted = new HashSet<>(0);
 
     /**
-     * @param incarnationId identifies this start of the node
-     * @param isMine selects the partitions of this instance, if the node has several shards
+     * @param incarnationId identifies this run of the broker process
+     * @param isMine selects the partitions that belong to this shard
      * @param minInSyncReplicas looks up a topic's {@code min.insync.replicas} in an image
      */
     public ReplicaRoles(
@@ -105,7 +105,7 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         return image;
     }
 
-    /** Returns the broker epoch of this start of the node, or -1 while the image does not know it. */
+    /** Returns the broker epoch of this process, or -1 while the metadata does not contain its registration yet. */
     public long brokerEpoch() {
         BrokerImage self = image.brokers().get(nodeId);
         return self != null && self.incarnationId().equals(incarnationId) ? self.epoch() : -1;
@@ -148,10 +148,14 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
     }
 
     /**
-     * Returns true if the failure of a local replica must be reported, because the controller would act on it.
+     * Returns true if the failure of a local replica must be reported to the controller. A report is needed only if the
+     * controller would react: by removing the replica from the ISR or ELR, by moving the leadership, or by bumping the
+     * leader epoch.
      *
-     * @param isReadable true if the log can still be read, so that the last replica may keep leading
-     * @param isCorrupt true if a part of a readable log is corrupt; the log is deleted once the leader epoch has grown
+     * @param isReadable true if the log can still be read; the replica may then keep leading if no other replica can
+     *     take over
+     * @param isCorrupt true if a part of a readable log is corrupt. The node deletes such a log and copies it again,
+     *     but only after the leader epoch has been bumped
      */
     public boolean isToBeReported(TopicIdPartition partition, boolean isReadable, boolean isCorrupt) {
         PartitionImage known = find(image, partition);
@@ -284,7 +288,11 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         effects.add(new RoleEffect.Close(partition, why));
     }
 
-    /** Returns true if a corrupt log may be deleted; see CORRUPT in the class comment. */
+    /**
+     * Returns true if a corrupt log may be deleted and copied again from the leader. Another node must lead, this
+     * replica must be in neither the ISR nor the ELR, and the leader epoch must have grown since the previous image.
+     * The class comment gives the reason.
+     */
     private boolean mayBeRecopied(TopicIdPartition partition, ClusterImage before) {
         PartitionImage old = find(before, partition);
         PartitionImage now = find(image, partition);
@@ -302,10 +310,16 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
                 && !partition.elr().contains(nodeId);
     }
 
-    /** @param isNewlyRegistered whether this image may be the first that names this start of the node */
+    /**
+     * Deletes the logs of deleted topics, and of partitions that were reassigned to other nodes.
+     *
+     * @param isNewlyRegistered true if this node's registration has changed, so that this may be the first image that
+     *     contains the running process
+     */
     private void deleteLogs(
             ClusterImage before, List<TopicDifference> topics, boolean isNewlyRegistered, List<RoleEffect> effects) {
-        // Scan all logs, because some may belong to partitions that the previous image did not have yet.
+        // Scan all logs on disk rather than the changed partitions, because the previous image may not list every
+        // partition that has a log here.
         boolean isAnyDeleted = topics.stream().anyMatch(topic -> topic.deletedId() != null);
         if (isAnyDeleted || isNewlyRegistered) {
             logs.forEach((topicId, name) -> {
@@ -423,18 +437,18 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         }
     }
 
-    private int leastInSync(TopicImage topic, PartitionImage partition) {
-        return partition.leastInSync(minInSyncReplicas.applyAsInt(image, topic));
+    private int effectiveMinIsr(TopicImage topic, PartitionImage partition) {
+        return partition.effectiveMinIsr(minInSyncReplicas.applyAsInt(image, topic));
     }
 
     private ReplicaSet replicas(TopicImage topic, PartitionImage partition) {
-        int leastInSync = leastInSync(topic, partition);
+        int effectiveMinIsr = effectiveMinIsr(topic, partition);
         return new ReplicaSet(
                 partition.leaderEpoch(),
                 partition.partitionEpoch(),
                 partition.replicas(),
                 partition.isr(),
-                leastInSync,
+                effectiveMinIsr,
                 brokerEpochs.computeIfAbsent(partition.replicas(), this::brokerEpochs),
                 partition.late().stream().filter(partition.isr()::contains).toList());
     }
@@ -451,7 +465,8 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
     }
 
     /**
-     * Returns true if this node leads an open partition without followers, which may be closed until the next request.
+     * Returns true if this node leads the open partition and is its only replica. Such a partition may be closed while
+     * it is idle.
      */
     private boolean isOnlyHere(TopicIdPartition partition) {
         PartitionImage known = find(image, partition);

@@ -5,17 +5,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The replicas of a partition in one cluster image. Eligibility and in-sync replicas come from one image, never from
- * two (KAFKA-15221).
+ * The replica assignment and ISR of a partition. The ISR and the broker epochs must come from the same metadata image,
+ * or a restarted broker could be added to the ISR (KAFKA-15221).
  *
- * @param leaderEpoch of the leader that this describes
+ * @param leaderEpoch the current leader epoch
  * @param partitionEpoch grows with each change of the partition; AlterPartition uses it for compare-and-set
- * @param replicas node ids, with the leader's
+ * @param replicas node ids, including the leader's
  * @param inSyncReplicas a subset of {@code replicas}, as committed to the metadata log
  * @param minInSyncReplicas {@code min.insync.replicas} of the topic, at most the number of its replicas
  * @param brokerEpochs of the replicas that are registered, not fenced and not shutting down; only these may join the
  *     in-sync replicas (KIP-903)
- * @param late the in-sync replicas that the metadata log lists as late, in ascending order
+ * @param late the ISR members that an earlier release has marked as possibly not having synced all committed records,
+ *     in ascending order
  */
 public record ReplicaSet(
         int leaderEpoch,
@@ -33,7 +34,7 @@ public record ReplicaSet(
         late = List.copyOf(late);
     }
 
-    /** Creates a replica set without late replicas. */
+    /** Creates a replica set in which every ISR member has synced all committed records. */
     public ReplicaSet(
             int leaderEpoch,
             int partitionEpoch,
@@ -45,7 +46,8 @@ public record ReplicaSet(
     }
 
     /**
-     * Returns true if this start of a node, and no other one, may be in sync. False for the unknown broker epoch, -1.
+     * Returns true if the node may be in the ISR: it is an active replica, and {@code brokerEpoch} is its current
+     * broker epoch. Returns false for -1, the unknown epoch.
      */
     boolean isEligible(int nodeId, long brokerEpoch) {
         return brokerEpoch >= 0 && replicas.contains(nodeId) && brokerEpochs.getOrDefault(nodeId, -1L) == brokerEpoch;

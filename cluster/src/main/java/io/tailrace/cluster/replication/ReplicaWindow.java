@@ -5,23 +5,33 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Limits the bytes that a shard has appended and one node has not confirmed yet, as TCP's congestion window does.
- * The limit is the amount that the node confirms within the target delay.
+ * Limits the bytes in flight to one replica, as TCP's congestion window does. Bytes are in flight from the time when
+ * the leader appends them until the replica confirms that it has synced them. The limit adapts to the amount that the
+ * replica confirms within a target delay.
  *
- * <p>A follower that is out of sync has no bytes in flight, because no acknowledgement waits for it. It has a
- * <em>deficit</em> instead, which grows while producers write faster than it catches up.
+ * <p>A follower outside the ISR has no bytes in flight, because no acknowledgement waits for it. The window tracks a
+ * <em>deficit</em> for it instead, which grows while producers write faster than the follower catches up.
  */
 public final class ReplicaWindow {
 
     static final long MIN_BYTES = 512 << 10;
 
-    /** The maximum window: four responses to a follower. More would only add delay. */
+    /**
+     * The upper bound of the limit on unconfirmed bytes. It equals four full fetch responses to a follower; more would
+     * only add latency.
+     */
     static final long MAX_BYTES = 16 << 20;
 
-    /** Small requests may exceed the limit by this much between two confirmations. */
+    /**
+     * When the limit on unconfirmed bytes is reached, small produce requests may still append this many bytes in total
+     * until the replica's next confirmation.
+     */
     static final int MAX_BORROWED_BYTES = 128 << 10;
 
-    /** Producers get at most this share of the rate at which a follower catches up. */
+    /**
+     * While an out-of-sync follower catches up on a saturated cluster, producers may write at most this fraction of the
+     * follower's copy rate, so that its lag shrinks.
+     */
     private static final double CATCH_UP_SHARE = 0.7;
 
     private static final long NEVER = Long.MIN_VALUE / 2;
@@ -41,10 +51,14 @@ public final class ReplicaWindow {
     private long inFlightBytes;
     private long borrowedBytes;
 
-    /** The time of the last confirmation, or of the append that ended an idle period. */
+    /**
+     * The time at which the replica last confirmed bytes. If it had no bytes in flight, the time of the first append
+     * after that.
+     */
     private long progressMs;
 
-    // The current sample of the node's rate. Idle time does not count.
+    // The current measurement of the replica's throughput: the time spent with bytes in flight, and the bytes confirmed
+    // in that time.
     private long sampleMs;
     private long sampleBytes;
 
@@ -84,7 +98,11 @@ public final class ReplicaWindow {
         inFlightBytes += bytes;
     }
 
-    /** Releases the bytes below {@code offset}. Within a range they are estimated by offsets, so a range has a fixed size. */
+    /**
+     * Records that the replica has synced a partition up to {@code offset}, so that those bytes are no longer in
+     * flight. If only some of the partition's bytes are confirmed, their number is interpolated from the offsets, which
+     * avoids keeping an entry per batch.
+     */
     void confirmed(Object partition, long offset, long nowMs) {
         Range range = unconfirmed.get(partition);
         if (range == null || offset <= range.startOffset) {
@@ -98,7 +116,8 @@ public final class ReplicaWindow {
             range.startOffset = offset;
             range.bytes -= bytes;
         }
-        // One fetch confirms many partitions at the same time, and a sample must contain all of them.
+        // One fetch confirms many partitions in the same millisecond. Adjust the limit only when the time has advanced,
+        // so that the throughput measurement includes all of them.
         if (nowMs != progressMs) {
             resize();
             sampleMs += Math.max(0, nowMs - progressMs);
@@ -112,7 +131,8 @@ public final class ReplicaWindow {
     private void resize() {
         if (sampleMs >= targetDelayMs || sampleBytes >= limitBytes) {
             long withinTarget = sampleBytes * targetDelayMs / Math.max(1, sampleMs);
-            // A burst into caches and socket buffers looks fast, so the limit at most doubles.
+            // A burst that only fills caches and socket buffers overstates the throughput, so one adjustment may at
+            // most double the limit.
             limitBytes = Math.clamp((limitBytes + withinTarget) / 2, MIN_BYTES, Math.min(MAX_BYTES, 2 * limitBytes));
             sampleMs = 0;
             sampleBytes = 0;
@@ -151,7 +171,10 @@ public final class ReplicaWindow {
         catchUpMs = nowMs;
     }
 
-    /** Returns true if the follower has copied since {@code sinceMs}, but too slowly to catch up. */
+    /**
+     * Returns true if this out-of-sync follower has fetched records since {@code sinceMs}, but producers write too fast
+     * for it to catch up.
+     */
     boolean isLosingGround(long sinceMs) {
         return catchUpMs >= sinceMs && deficitBytes > MAX_BYTES;
     }

@@ -6,17 +6,21 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link ReplicaWindow}s of one shard: one for the local disk, and one for each follower. A partition accepts new
- * records while the windows of all its in-sync replicas have room. A partition is identified by its
- * {@link LeaderReplica}.
+ * Applies back-pressure to the producers of one shard. It has one {@link ReplicaWindow}, a limit on unconfirmed bytes,
+ * for the local disk and for each follower. A partition accepts new records while the windows of all its in-sync
+ * replicas have room. A partition is identified by its {@link LeaderReplica}.
  *
- * <p>A follower that is out of sync could never catch up with producers that run at the limit of the other replicas. So
- * it also blocks appends to its partitions, but only for twice the target delay after another window was full. It thus
- * never slows a cluster that has spare capacity, and takes at most about half the throughput of a saturated one.
+ * <p>A follower outside the ISR could never catch up if producers wrote as fast as the other replicas allow. So a
+ * follower that is falling further behind also blocks appends to its partitions, but only for twice the target delay
+ * after another window was full. It therefore never slows a cluster that has spare capacity, and takes at most about
+ * half the throughput of a saturated one.
  */
 public final class ReplicaWindows {
 
-    /** {@code replica.lag.time.max.ms} divided by this is the target delay: 500 ms by default. */
+    /**
+     * The target for the time that a replica takes to confirm appended bytes is {@code replica.lag.time.max.ms} divided
+     * by this number, which gives 500 ms by default.
+     */
     private static final int TARGETS_PER_MAX_LAG = 20;
 
     private final ReplicaWindow local;
@@ -56,8 +60,8 @@ public final class ReplicaWindows {
     }
 
     /**
-     * Releases the bytes that {@code event} confirms or invalidates. Call this after the partition has handled the
-     * event.
+     * Stops counting bytes as in flight if the event shows that a replica has synced them, or that the leader no longer
+     * waits for them. Call this after the partition has handled the event.
      */
     public void onEvent(LeaderReplica<?> partition, LeaderEvent<?> event, long nowMs) {
         switch (event) {
@@ -79,7 +83,10 @@ public final class ReplicaWindows {
         byNode.values().forEach(window -> window.forget(partition));
     }
 
-    /** A follower was sent records. */
+    /**
+     * Records that the leader has sent records to a follower. This matters only if the follower is catching up outside
+     * the ISR.
+     */
     public void sent(LeaderReplica<?> partition, int followerId, int bytes, long nowMs) {
         if (!partition.isInSync(followerId)) {
             of(followerId).caughtUp(bytes, nowMs);
@@ -87,17 +94,18 @@ public final class ReplicaWindows {
     }
 
     /**
-     * A follower waits for records, and there are none in the partitions that it asks for. Any bytes in flight belong to
-     * partitions that it cannot copy, and these must not stall the others.
+     * Clears a follower's bytes in flight, because it has all records of the partitions that it fetches. Any bytes that
+     * are still counted belong to partitions that it cannot replicate, and must not block appends to the others.
      */
     public void idle(int followerId) {
         of(followerId).clear();
     }
 
     /**
-     * Returns the window that keeps new records out of a partition, or null if there is room.
+     * Returns the window of the replica that has too many unconfirmed bytes for the partition to accept an append, or
+     * null if the append may proceed.
      *
-     * @param maxUsage the share of each limit that the request may use
+     * @param maxUsage the fraction of each window's limit that the request may use
      */
     public @Nullable ReplicaWindow blocker(LeaderReplica<?> partition, double maxUsage, long nowMs) {
         if (!partition.isLeading()) {
@@ -108,7 +116,9 @@ public final class ReplicaWindows {
         for (int node : partition.replicas()) {
             ReplicaWindow window = of(node);
             if (!isLocal(window) && window.silenceMs(nowMs) > maxLagMs) {
-                window.clear(); // a dead follower stays in the ISR while there is no controller
+                // The follower seems dead. Stop waiting for it, because it cannot be removed from the ISR while there
+                // is no controller.
+                window.clear();
             }
             if (partition.isInSync(node)) {
                 fullest = window.usage() > fullest.usage() ? window : fullest;

@@ -16,7 +16,8 @@ public sealed interface RoleEffect {
     /**
      * Open the log, or create it, and report by {@link RoleEvent.Opened} or {@link RoleEvent.OpenFailed}.
      *
-     * @param recopies whether a corrupt log was deleted here, so that this one is copied to replace it
+     * @param recopies true if a corrupt log of this partition was deleted, and the new log replaces it by copying from
+     *     the leader
      */
     record Open(TopicIdPartition partition, TopicImage topic, boolean recopies) implements RoleEffect {}
 

@@ -23,7 +23,7 @@ public sealed interface RoleEvent {
     /** {@link RoleEffect.Open} failed: the log directories are full, or failed. */
     record OpenFailed(TopicIdPartition partition) implements RoleEvent {}
 
-    /** An open partition could not take the role it was given, since its log is offline. */
+    /** The node could not become leader or follower of an open partition, because its log is offline. */
     record RoleFailed(TopicIdPartition partition) implements RoleEvent {}
 
     /** An open partition has been idle for a while. */

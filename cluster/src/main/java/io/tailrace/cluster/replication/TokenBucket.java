@@ -2,9 +2,9 @@
 package io.tailrace.cluster.replication;
 
 /**
- * Limits the rate of bytes or other units. By default it holds up to one second's worth. While the balance is positive
- * a caller may take any amount, and the excess becomes a debt. So a batch larger than the bucket passes and is paid for
- * afterwards, and the average rate holds.
+ * Limits the rate of bytes or other units. By default the bucket holds the tokens of one second. While the balance is
+ * positive a caller may take any amount, and the excess becomes a debt. So a batch larger than the bucket passes and is
+ * paid for afterwards, and the average rate holds.
  *
  * <p>Not thread-safe. Times are milliseconds of any one clock; the bucket does not refill while that clock is behind an
  * earlier reading.
@@ -30,7 +30,7 @@ public final class TokenBucket {
         this.burstSeconds = burstSeconds;
     }
 
-    /** Sets the rate; a bucket that gets one for the first time is full. At least 1 byte per second. */
+    /** Sets the rate, which must be at least 1 byte per second. A bucket that had no rate before starts full. */
     public void rate(long newBytesPerSecond, long nowMs) {
         if (newBytesPerSecond < 1) {
             throw new IllegalArgumentException("a rate of " + newBytesPerSecond + " bytes per second");

@@ -10,7 +10,7 @@ public enum AcknowledgeType {
     RELEASE,
     /** The record is not to be delivered again. */
     REJECT,
-    /** The consumer needs more time. */
+    /** The consumer needs more time to process the record, so its lock is extended. */
     RENEW;
 
     private static final AcknowledgeType[] BY_CODE = values();

@@ -49,7 +49,11 @@ final class Acquisition {
         return room <= 0;
     }
 
-    /** @param batch all ranges of one batch */
+    /**
+     * Acquires the available records of one record batch.
+     *
+     * @param batch the ranges of delivery state that cover the batch
+     */
     void from(List<InFlight> batch) {
         for (InFlight range : batch) {
             if (range.isReady() && !(exact && isDone())) {
@@ -63,7 +67,10 @@ final class Acquisition {
         }
     }
 
-    /** Returns true if the member may acquire more records. */
+    /**
+     * Acquires the records of a range, or only some of them if they have failed repeatedly. Such records are delivered
+     * in a fetch of their own. Returns false if this fetch must not acquire any more.
+     */
     private boolean take(InFlight range) {
         long portion = portion(range);
         boolean suspect = portion < range.size() || range.deliveries() + 1 >= limits.deliveries();
@@ -94,8 +101,9 @@ final class Acquisition {
     }
 
     /**
-     * Returns how many records of a range are delivered together. A record that crashes its consumer must not use up
-     * the deliveries of its neighbours. So failed records go out in ever smaller parts, and alone the last time.
+     * Returns how many records of a range may be delivered together. A poison record, which crashes its consumer, must
+     * not use up the delivery attempts of its neighbours. So a range that keeps failing is delivered in ever smaller
+     * parts, and one record at a time in the last attempt.
      */
     private long portion(InFlight range) {
         int suspicion = Math.max(MIN_SUSPECT_DELIVERIES, limits.deliveries() / 2);

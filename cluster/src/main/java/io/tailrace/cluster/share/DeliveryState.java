@@ -25,7 +25,9 @@ public enum DeliveryState {
         return code;
     }
 
-    /** Returns true if the record is finished, and needs no further delivery or dead letter. */
+    /**
+     * Returns true if the record is finished: it will neither be delivered again nor written to the dead-letter topic.
+     */
     public boolean isFinal() {
         return this == ACKNOWLEDGED || this == ARCHIVED;
     }

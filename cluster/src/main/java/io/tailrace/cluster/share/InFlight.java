@@ -12,8 +12,8 @@ package io.tailrace.cluster.share;
 record InFlight(long first, long last, DeliveryState state, int deliveries, String holder, long untilMs, long sinceMs) {
 
     /**
-     * The delivery time of records that wait for an earlier record with the same key. They are not delivered until
-     * {@link KeyOrder} unblocks them.
+     * The value of {@code untilMs} for records that wait for an earlier record with the same key. They are not
+     * delivered until {@link KeyOrder} unblocks them.
      */
     static final long BLOCKED_BY_KEY = Long.MAX_VALUE;
 
@@ -53,10 +53,10 @@ record InFlight(long first, long last, DeliveryState state, int deliveries, Stri
     }
 
     /**
-     * Returns true if this range and the next can be merged without loss. Finished records merge whatever their outcome
-     * was.
+     * Returns true if this range and the next have the same delivery state, count and lock, so that they can be merged.
+     * Acknowledged and archived ranges can always be merged.
      */
-    boolean isLike(InFlight next) {
+    boolean canMergeWith(InFlight next) {
         return state.isFinal() && next.state.isFinal()
                 || state == next.state
                         && deliveries == next.deliveries
@@ -65,7 +65,7 @@ record InFlight(long first, long last, DeliveryState state, int deliveries, Stri
                         && holder.equals(next.holder);
     }
 
-    /** Merges this range with the next, which must be {@linkplain #isLike like} it. */
+    /** Returns one range that covers this range and the next. {@link #canMergeWith} must be true for them. */
     InFlight with(InFlight next) {
         DeliveryState later = state.compareTo(next.state) < 0 ? next.state : state;
         return new InFlight(first, next.last, later, Math.max(deliveries, next.deliveries), holder, untilMs, sinceMs);

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Contiguous ranges of offsets, in which equal neighbours are merged. So a million finished records behind an
- * unfinished one take a single entry.
+ * The delivery states of a share-partition's records, stored as contiguous offset ranges. Adjacent ranges with the same
+ * state are merged, so a million finished records after an unfinished one take a single entry.
  */
 final class InFlightRanges {
 
@@ -87,7 +87,7 @@ final class InFlightRanges {
         }
         while (at != null && at.getValue().last() <= last) {
             Map.Entry<Long, InFlight> next = byFirst.higherEntry(at.getKey());
-            if (next != null && at.getValue().isLike(next.getValue())) {
+            if (next != null && at.getValue().canMergeWith(next.getValue())) {
                 byFirst.remove(next.getKey());
                 byFirst.put(at.getKey(), at.getValue().with(next.getValue()));
                 at = byFirst.floorEntry(at.getKey());

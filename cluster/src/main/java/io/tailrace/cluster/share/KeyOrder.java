@@ -10,8 +10,9 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Delivers records of one key one at a time, in offset order. A record counts as finished only when that state is written.
- * Otherwise the next leader would deliver it again, after later records of its key.
+ * Makes a share group deliver the records of each key one at a time, in offset order. The next record of a key is
+ * unblocked only when the previous one is finished and that state is durable. Otherwise a new leader could redeliver a
+ * record after later records of its key.
  */
 final class KeyOrder {
 
@@ -57,7 +58,10 @@ final class KeyOrder {
         done.addAll(keys.subMap(first, last + 1).keySet());
     }
 
-    /** Called when a write starts that covers the records finished so far. */
+    /**
+     * Called when a write of the share-partition's state starts. That write covers the records that have finished so
+     * far.
+     */
     void writing() {
         beingWritten.addAll(done);
         done = new ArrayList<>();
@@ -88,8 +92,8 @@ final class KeyOrder {
             }
         }
         beingWritten = new ArrayList<>();
-        // An unblocked record may already be finished. The next record of its key is then unblocked after the next
-        // state write, which makes that durable.
+        // A record in this list may itself be finished already. Its successor with the same key is then unblocked by
+        // the next state write, which makes that fact durable.
         return next;
     }
 }

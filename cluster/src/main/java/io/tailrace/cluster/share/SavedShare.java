@@ -12,7 +12,10 @@ import java.util.List;
  */
 public record SavedShare(long startOffset, int doneCount, List<StateBatch> batches) {
 
-    /** No member has read anything, and the start is not decided yet. */
+    /**
+     * The start offset of a share-partition that no member has read yet. The offset reset policy decides it at the
+     * first fetch.
+     */
     public static final long UNDECIDED = -1;
 
     public SavedShare {
@@ -20,7 +23,7 @@ public record SavedShare(long startOffset, int doneCount, List<StateBatch> batch
     }
 
     /** Returns true if all offsets are in the valid range. */
-    boolean isSound() {
+    boolean isValid() {
         return startOffset >= UNDECIDED
                 && batches.stream()
                         .allMatch(batch ->

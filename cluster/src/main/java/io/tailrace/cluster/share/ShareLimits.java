@@ -26,7 +26,9 @@ public record ShareLimits(int lockMs, int deliveries, int locks, int pauseMs, in
     }
 
     /**
-     * Returns the earliest time at which a record that is released now may be delivered again; 0 if there is no pause.
+     * Returns the earliest time at which a record that is released now may be redelivered, or 0 if there is no backoff.
+     *
+     * @param times the record's delivery count; the backoff doubles with each delivery
      */
     long pausedUntilMs(int times, long nowMs) {
         if (pauseMs == 0) {

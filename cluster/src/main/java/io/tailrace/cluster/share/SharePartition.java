@@ -35,8 +35,9 @@ import org.jspecify.annotations.Nullable;
 public final class SharePartition {
 
     /**
-     * No new records are delivered above this number of ranges. It is well below the 50,000 whose saved state fits into
-     * one log record, because members may still split the ranges that they hold.
+     * No new records are delivered while a share-partition tracks this many ranges of delivery state. The saved state
+     * of 50,000 ranges fits into one log record; the margin is needed because acknowledgements can split acquired
+     * ranges.
      */
     static final int MAX_RANGES = 20_000;
 
@@ -54,13 +55,14 @@ public final class SharePartition {
     }
 
     /**
-     * @param saved with a start offset that has been decided
-     * @param byKey whether records of one key are handed out one after the other
+     * @param saved the stored state; its start offset must not be {@link SavedShare#UNDECIDED}
+     * @param byKey true if records with the same key are delivered one at a time, in offset order
      */
     public SharePartition(SavedShare saved, boolean byKey) {
         startOffset = saved.startOffset();
         endOffset = startOffset;
-        // If Kafka has written overlapping ranges, the higher delivery count wins, and then the later state.
+        // State written by Apache Kafka may contain overlapping ranges. The range with the higher delivery count wins,
+        // and at equal counts the one with the more advanced delivery state.
         saved.batches().stream()
                 .sorted(Comparator.comparingInt(StateBatch::deliveries).thenComparing(StateBatch::state))
                 .forEach(batch -> restore(batch));
@@ -101,7 +103,8 @@ public final class SharePartition {
     }
 
     /**
-     * Returns the first offset that might be delivered, or {@link Long#MAX_VALUE} if other records must finish first.
+     * Returns the first offset that might be delivered now. Returns {@link Long#MAX_VALUE} if nothing can be delivered
+     * until some in-flight records are finished.
      */
     public long nextOffset() {
         long unknown = keys == null ? endOffset : keys.knownTo();
@@ -121,7 +124,10 @@ public final class SharePartition {
         return ranges.count() >= MAX_RANGES || (keys != null && keys.isFull());
     }
 
-    /** Returns the first offset whose key is not known yet. Reads from this offset on must supply the keys. */
+    /**
+     * Returns the first offset whose record key has not been read yet, or Long.MAX_VALUE if the group does not order by
+     * key. Batches from this offset on must be passed to {@link #acquire} with their keys.
+     */
     public long keysKnownTo() {
         return keys == null ? Long.MAX_VALUE : keys.knownTo();
     }
@@ -141,8 +147,8 @@ public final class SharePartition {
     }
 
     /**
-     * Returns the maximum number of records that a member may acquire now. Pending dead letters count as locks, so that
-     * they cannot grow without bound.
+     * Returns the maximum number of records that a member may acquire now. Records that wait to be written to the
+     * dead-letter topic count towards the lock limit, so that their number is bounded.
      */
     public int room(int maxRecords, ShareLimits limits) {
         return (int) Math.max(0, Math.min(maxRecords, limits.locks() - ranges.locked() - ranges.archiving()));
@@ -179,7 +185,7 @@ public final class SharePartition {
                 break;
             }
             if (batch.last() >= at) {
-                nothingBetween(at, batch.first() - 1);
+                archiveGap(at, batch.first() - 1);
                 long first = Math.max(at, batch.first());
                 if (batch.readable()) {
                     extendTo(batch.last());
@@ -187,7 +193,7 @@ public final class SharePartition {
                     acquisition.from(ranges.within(first, batch.last()));
                     ranges.join(first, batch.last());
                 } else {
-                    nothingBetween(first, batch.last());
+                    archiveGap(first, batch.last());
                 }
                 at = batch.last() + 1;
             }
@@ -217,10 +223,10 @@ public final class SharePartition {
     }
 
     /**
-     * Archives a range that has no records; both offsets are inclusive. Acquired offsets are left to their holder,
-     * which reports the gap itself.
+     * Archives a range of offsets that has no records to deliver; both offsets are inclusive. Offsets that a member has
+     * acquired are skipped, because that member acknowledges them as a gap.
      */
-    public void nothingBetween(long first, long last) {
+    public void archiveGap(long first, long last) {
         long from = Math.max(first, startOffset);
         if (from > last) {
             return;
@@ -244,7 +250,9 @@ public final class SharePartition {
         changed = true;
     }
 
-    /** Notifies the key order that these records are finished. */
+    /**
+     * Marks these records as finished for per-key ordering, so that later records with the same keys can be unblocked.
+     */
     private void doneWith(InFlight range) {
         if (keys != null) {
             keys.done(range.first(), range.last());
@@ -299,7 +307,10 @@ public final class SharePartition {
         return giveBack(range -> range.isHeldBy(member), limits, nowMs);
     }
 
-    /** Releases records with expired locks, and ends pauses. Returns whether there was anything to do. */
+    /**
+     * Releases the records whose lock has expired, and makes records available whose retry backoff has ended. Returns
+     * true if any record changed.
+     */
     public boolean expire(ShareLimits limits, long nowMs) {
         List<InFlight> rested = ranges.all().stream()
                 .filter(range -> range.state() == DeliveryState.AVAILABLE && !range.isReady())
@@ -331,7 +342,7 @@ public final class SharePartition {
                 .toList();
     }
 
-    /** Returns when the next lock or pause ends; {@link Long#MAX_VALUE} if there is none. */
+    /** Returns the time at which the next lock or retry backoff ends, or {@link Long#MAX_VALUE} if there is none. */
     public long nextExpiryMs() {
         long next = Long.MAX_VALUE;
         for (InFlight range : ranges.all()) {
@@ -346,13 +357,13 @@ public final class SharePartition {
      * Returns the records to write to the dead-letter topic. Only records whose ARCHIVING state is durable qualify, so
      * that a new leader does not deliver them again.
      */
-    public List<GivenUp> givenUp(SavedShare written) {
-        List<GivenUp> due = new ArrayList<>();
+    public List<DeadLetterRange> givenUp(SavedShare written) {
+        List<DeadLetterRange> due = new ArrayList<>();
         for (StateBatch batch : written.batches()) {
             if (batch.state() == DeliveryState.ARCHIVING && batch.last() >= startOffset) {
                 for (InFlight range : ranges.touching(Math.max(startOffset, batch.first()), batch.last())) {
                     if (range.state() == DeliveryState.ARCHIVING) {
-                        due.add(new GivenUp(
+                        due.add(new DeadLetterRange(
                                 Math.max(range.first(), batch.first()),
                                 Math.min(range.last(), batch.last()),
                                 range.deliveries()));
@@ -363,8 +374,11 @@ public final class SharePartition {
         return due;
     }
 
-    /** Archives records that were written to the dead-letter topic, or that will not be. */
-    public void setAside(long first, long last) {
+    /**
+     * Moves records from ARCHIVING to ARCHIVED, after they were written to the dead-letter topic or that write was
+     * given up.
+     */
+    public void finishArchiving(long first, long last) {
         change(
                 Math.max(first, startOffset),
                 last,

@@ -36,9 +36,9 @@ public final class ShareStateMachine implements CoordinatorState<ShareStateReque
     public ShareStateMachine(UndoJournal journal) {
         this.shares = new JournaledMap<>(
                 journal,
-                (key, kept) -> SHARE_BYTES
+                (key, stored) -> SHARE_BYTES
                         + 2L * key.groupId().length()
-                        + (long) RANGE_BYTES * kept.saved().batches().size());
+                        + (long) RANGE_BYTES * stored.saved().batches().size());
     }
 
     @Override
@@ -80,53 +80,53 @@ public final class ShareStateMachine implements CoordinatorState<ShareStateReque
         if (it.startOffset() < SavedShare.UNDECIDED) {
             return ShareStateAnswer.refused(Errors.INVALID_REQUEST, "There is no offset " + it.startOffset() + ".");
         }
-        StoredShare kept = shares.get(it.key());
-        if (kept != null && it.stateEpoch() < kept.stateEpoch()) {
+        StoredShare stored = shares.get(it.key());
+        if (stored != null && it.stateEpoch() < stored.stateEpoch()) {
             return ShareStateAnswer.refused(
                     Errors.FENCED_STATE_EPOCH, "The state was initialized again with another epoch.");
         }
-        if (kept != null && (it.stateEpoch() == kept.stateEpoch() || it.startOffset() == SavedShare.UNDECIDED)) {
+        if (stored != null && (it.stateEpoch() == stored.stateEpoch() || it.startOffset() == SavedShare.UNDECIDED)) {
             // This is a retry, or the request has no start offset. Either way the stored state is kept.
-            return answer(kept);
+            return answer(stored);
         }
         StoredShare next = new StoredShare(
-                kept == null ? 0 : kept.snapshotEpoch() + 1,
+                stored == null ? 0 : stored.snapshotEpoch() + 1,
                 it.stateEpoch(),
-                kept == null ? ShareStateRequest.ANY_LEADER : kept.leaderEpoch(),
+                stored == null ? ShareStateRequest.ANY_LEADER : stored.leaderEpoch(),
                 turn.nowMs(),
                 SavedShare.startingAt(it.startOffset()));
         return persisted(it.key(), next, turn);
     }
 
     private ShareStateAnswer read(ShareStateRequest.Read it, Turn<ShareStateAnswer, Void> turn) {
-        StoredShare kept = shares.get(it.key());
-        if (kept == null) {
+        StoredShare stored = shares.get(it.key());
+        if (stored == null) {
             return unknown();
         }
-        if (it.leaderEpoch() == ShareStateRequest.ANY_LEADER || it.leaderEpoch() == kept.leaderEpoch()) {
-            return answer(kept);
+        if (it.leaderEpoch() == ShareStateRequest.ANY_LEADER || it.leaderEpoch() == stored.leaderEpoch()) {
+            return answer(stored);
         }
-        return it.leaderEpoch() < kept.leaderEpoch()
+        return it.leaderEpoch() < stored.leaderEpoch()
                 ? fencedLeader()
-                : persisted(it.key(), kept.with(it.leaderEpoch(), kept.saved()), turn);
+                : persisted(it.key(), stored.with(it.leaderEpoch(), stored.saved()), turn);
     }
 
     private ShareStateAnswer write(ShareStateRequest.Write it, Turn<ShareStateAnswer, Void> turn) {
-        if (!it.news().isSound()) {
+        if (!it.update().isValid()) {
             return ShareStateAnswer.refused(Errors.INVALID_REQUEST, "The state has invalid offsets.");
         }
-        StoredShare kept = shares.get(it.key());
-        if (kept == null) {
+        StoredShare stored = shares.get(it.key());
+        if (stored == null) {
             return unknown();
         }
-        if (it.stateEpoch() != kept.stateEpoch()) {
+        if (it.stateEpoch() != stored.stateEpoch()) {
             return ShareStateAnswer.refused(
                     Errors.FENCED_STATE_EPOCH, "The state was initialized again with another epoch.");
         }
-        if (it.leaderEpoch() != ShareStateRequest.ANY_LEADER && it.leaderEpoch() < kept.leaderEpoch()) {
+        if (it.leaderEpoch() != ShareStateRequest.ANY_LEADER && it.leaderEpoch() < stored.leaderEpoch()) {
             return fencedLeader();
         }
-        return persisted(it.key(), kept.with(it.leaderEpoch(), kept.updated(it.news())), turn);
+        return persisted(it.key(), stored.with(it.leaderEpoch(), stored.updated(it.update())), turn);
     }
 
     private static ShareStateAnswer unknown() {
@@ -143,8 +143,8 @@ public final class ShareStateMachine implements CoordinatorState<ShareStateReque
         return answer(next);
     }
 
-    private static ShareStateAnswer answer(StoredShare kept) {
-        return new ShareStateAnswer(Errors.NONE, "", kept.stateEpoch(), kept.leaderEpoch(), kept.saved());
+    private static ShareStateAnswer answer(StoredShare stored) {
+        return new ShareStateAnswer(Errors.NONE, "", stored.stateEpoch(), stored.leaderEpoch(), stored.saved());
     }
 
     @Override
@@ -160,9 +160,9 @@ public final class ShareStateMachine implements CoordinatorState<ShareStateReque
             }
             case ShareUpdateKey it -> {
                 ShareKey key = new ShareKey(it.groupId(), it.topicId(), it.partition());
-                StoredShare kept = shares.get(key);
-                if (kept != null && record.value() instanceof ShareUpdateValue value) {
-                    shares.put(key, kept.with(value.leaderEpoch(), kept.updated(ShareStateRecords.read(value))));
+                StoredShare stored = shares.get(key);
+                if (stored != null && record.value() instanceof ShareUpdateValue value) {
+                    shares.put(key, stored.with(value.leaderEpoch(), stored.updated(ShareStateRecords.read(value))));
                 }
             }
             default -> {} // a record type of a later release
@@ -173,7 +173,7 @@ public final class ShareStateMachine implements CoordinatorState<ShareStateReque
     @Override
     public String toString() {
         Map<String, StoredShare> sorted = new TreeMap<>();
-        shares.asMap().forEach((key, kept) -> sorted.put(key.toString(), kept));
+        shares.asMap().forEach((key, stored) -> sorted.put(key.toString(), stored));
         return sorted.toString();
     }
 }

@@ -15,9 +15,9 @@ import org.apache.kafka.coordinator.share.generated.ShareUpdateValue;
 /**
  * The records of {@code __share_group_state}, in Kafka's format.
  *
- * <p>Kafka writes a snapshot now and then and changes in between, and cuts the log behind old snapshots. Here each
- * record is a snapshot, so that the topic can be compacted like those of the other coordinators. Kafka's update records
- * can still be read.
+ * <p>Kafka writes occasional snapshot records with update records in between, and deletes the log before the snapshots
+ * that it still needs. Here each record is a snapshot, so that the topic can be compacted like those of the other
+ * coordinators. Kafka's update records can still be read.
  */
 public final class ShareStateRecords implements CoordinatorRecordCodec.Types {
 
@@ -43,16 +43,16 @@ public final class ShareStateRecords implements CoordinatorRecordCodec.Types {
         return type == CoordinatorRecordType.SHARE_SNAPSHOT.id() ? new ShareSnapshotValue() : new ShareUpdateValue();
     }
 
-    static CoordinatorRecord written(ShareKey key, StoredShare kept, long nowMs) {
+    static CoordinatorRecord written(ShareKey key, StoredShare stored, long nowMs) {
         ShareSnapshotValue value = new ShareSnapshotValue()
-                .setSnapshotEpoch(kept.snapshotEpoch())
-                .setStateEpoch(kept.stateEpoch())
-                .setLeaderEpoch(kept.leaderEpoch())
-                .setStartOffset(kept.saved().startOffset())
-                .setDeliveryCompleteCount(kept.saved().doneCount())
-                .setCreateTimestamp(kept.createdMs())
+                .setSnapshotEpoch(stored.snapshotEpoch())
+                .setStateEpoch(stored.stateEpoch())
+                .setLeaderEpoch(stored.leaderEpoch())
+                .setStartOffset(stored.saved().startOffset())
+                .setDeliveryCompleteCount(stored.saved().doneCount())
+                .setCreateTimestamp(stored.createdMs())
                 .setWriteTimestamp(nowMs);
-        for (StateBatch batch : kept.saved().batches()) {
+        for (StateBatch batch : stored.saved().batches()) {
             value.stateBatches()
                     .add(new ShareSnapshotValue.StateBatch()
                             .setFirstOffset(batch.first())

@@ -17,20 +17,24 @@ public sealed interface ShareStateRequest {
      *
      * @param stateEpoch greater than that of any earlier initialization; writes with another epoch are rejected from
      *     now on
-     * @param startOffset or {@link SavedShare#UNDECIDED}, which changes nothing for a group that has read the partition
+     * @param startOffset the new start offset. {@link SavedShare#UNDECIDED} keeps the stored state, if there is any
      */
     record Initialise(ShareKey key, int stateEpoch, long startOffset) implements ShareStateRequest {}
 
     /**
-     * @param leaderEpoch of a leader that takes the partition over, which fences earlier leaders; {@link #ANY_LEADER} for other
-     *     readers
+     * Reads the stored state of a share-partition.
+     *
+     * @param leaderEpoch the epoch of a new partition leader, which fences the writes of earlier leaders;
+     *     {@link #ANY_LEADER} for other readers
      */
     record Read(ShareKey key, int leaderEpoch) implements ShareStateRequest {}
 
     /**
-     * @param news the changes; state that is already stored may be omitted
+     * Updates the stored state of a share-partition.
+     *
+     * @param update the changes; state that is already stored may be omitted
      */
-    record Write(ShareKey key, int stateEpoch, int leaderEpoch, SavedShare news) implements ShareStateRequest {}
+    record Write(ShareKey key, int stateEpoch, int leaderEpoch, SavedShare update) implements ShareStateRequest {}
 
     record Delete(ShareKey key) implements ShareStateRequest {}
 

@@ -19,13 +19,13 @@ record StoredShare(int snapshotEpoch, int stateEpoch, int leaderEpoch, long crea
     }
 
     /** Returns the saved state merged with an update. An update with start offset -1 keeps the start offset. */
-    SavedShare updated(SavedShare news) {
-        long start = Math.max(saved.startOffset(), news.startOffset());
+    SavedShare updated(SavedShare update) {
+        long start = Math.max(saved.startOffset(), update.startOffset());
         if (start == SavedShare.UNDECIDED) {
             return saved;
         }
         List<StateBatch> all = new ArrayList<>(saved.batches());
-        all.addAll(news.batches());
+        all.addAll(update.batches());
         return new SharePartition(new SavedShare(start, 0, all)).save();
     }
 }

@@ -9,19 +9,22 @@ import java.util.Map;
 /**
  * Detects commits that arrive before the records of their transaction.
  *
- * <p>The Java producer (4.0 to 4.4 at least) first checks for unsent records, and then picks its next request. If the application
- * writes and commits in between, the commit is sent first. INVALID_TXN_STATE would be fatal for that producer. After
- * CONCURRENT_TRANSACTIONS it retries, and only when its records are written. If the transaction is still empty at the retry, the
- * producer gets INVALID_TXN_STATE.
+ * <p>The Java producer (4.0 to 4.4 at least) first checks for unsent records, and then picks its next request. If the
+ * application writes and commits in between, the commit is sent first. The usual error, INVALID_TXN_STATE, would be
+ * fatal for that producer. So it first gets CONCURRENT_TRANSACTIONS, after which it sends its records and then retries
+ * the commit. If the transaction is still empty at the retry, the producer gets INVALID_TXN_STATE.
  *
- * <p>This is soft state: a new coordinator asks for one more retry.
+ * <p>This state is not replicated. After a change of coordinator, the producer is asked to retry once more.
  */
 final class EarlyCommits {
 
     /** The producers that were asked to retry, by transactional id. */
     private final Map<String, ProducerIdentity> retried = new HashMap<>();
 
-    /** Returns true if the producer should retry; true once for each epoch. */
+    /**
+     * Returns true if a producer that commits an empty transaction should be asked to retry, because its records may
+     * still be on their way. Returns true only once per producer epoch.
+     */
     boolean shouldRetry(End commit) {
         ProducerIdentity producer = new ProducerIdentity(commit.producerId(), commit.producerEpoch());
         return commit.protocol() instanceof OwnEpoch

@@ -6,17 +6,19 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Detects delayed requests of an earlier transaction, where all transactions of a producer share one epoch.
+ * Detects delayed requests of an earlier transaction in the protocol before KIP-890, where all transactions of a
+ * producer share one epoch.
  *
- * <p>A client that gets no response closes its connection and repeats its EndTxn on another one. The first request may still
- * arrive much later and would end the producer's next transaction. Nothing in the request shows that. But a client sends a
- * request only after the response to the previous one. So a request belongs to the open transaction if its connection has had a
- * response since that transaction began. Any other request gets CONCURRENT_TRANSACTIONS. A live client retries on the same
- * connection and succeeds; on an abandoned connection there is no retry.
+ * <p>A client that gets no response closes its connection and repeats its EndTxn on another one. The first request may
+ * still arrive much later, and would end the producer's next transaction. Nothing in the request shows that it is
+ * stale. But a client sends a request only after the response to the previous one. So a request belongs to the open
+ * transaction if its connection has had a response since that transaction began. Any other request gets
+ * CONCURRENT_TRANSACTIONS. A live client retries on the same connection and succeeds; on an abandoned connection there
+ * is no retry.
  *
- * <p>No proof is needed after an EndTxn that raised the epoch: no earlier request has the new epoch.
+ * <p>The check is skipped after an EndTxn that bumped the epoch, because no earlier request has the new epoch.
  *
- * <p>This is soft state: after a change of coordinator, each connection must prove again that it is in use.
+ * <p>This state is not replicated. After a change of coordinator, the first request on each connection must be retried.
  */
 final class StaleRequestFilter {
 
@@ -31,14 +33,18 @@ final class StaleRequestFilter {
      */
     private final Map<String, ArrayDeque<Long>> answered = new HashMap<>();
 
-    /** By transactional id, the epoch that the last EndTxn assigned, until a transaction begins with it. */
+    /**
+     * By transactional id, the bumped producer epoch that the last EndTxn returned. The entry is removed when a
+     * transaction begins with that epoch.
+     */
     private final Map<String, Short> unusedEpochs = new HashMap<>();
 
     /**
-     * Returns true if this connection has had a response since the transaction began. Records the connection, because
-     * this request gets a response now.
+     * Returns true if the request cannot be a delayed one from an earlier transaction: its epoch is new, or its
+     * connection has had a response since the transaction began. Otherwise records the connection, so that a retry on
+     * it passes.
      */
-    boolean prove(String transactionalId, short epoch, long connectionId) {
+    boolean isCurrent(String transactionalId, short epoch, long connectionId) {
         Short unused = unusedEpochs.get(transactionalId);
         if (unused != null && unused == epoch) {
             return true;
@@ -58,7 +64,7 @@ final class StaleRequestFilter {
      * Records that a request on this connection began or ended a transaction. Earlier responses on other connections
      * then no longer count.
      */
-    void turned(String transactionalId, long connectionId) {
+    void onTransactionBoundary(String transactionalId, long connectionId) {
         ArrayDeque<Long> only = new ArrayDeque<>(1);
         only.add(connectionId);
         answered.put(transactionalId, only);
@@ -70,7 +76,10 @@ final class StaleRequestFilter {
         unusedEpochs.put(transactionalId, epoch);
     }
 
-    /** Drops all state of this id, for a transaction that began or ended independently of any connection. */
+    /**
+     * Drops all state of this transactional id. Called when a transaction begins or ends without a connection to track,
+     * such as by a timeout.
+     */
     void forget(String transactionalId) {
         answered.remove(transactionalId);
         unusedEpochs.remove(transactionalId);

@@ -8,12 +8,13 @@ import org.apache.kafka.common.TopicPartition;
 /**
  * The state of one transactional id. Immutable.
  *
- * @param producerEpoch producers with a lower epoch are fenced; for an ending transaction, the epoch of its markers
+ * @param producerEpoch producers with a lower epoch are fenced; while a transaction is being committed or aborted, this
+ *     is the epoch of its markers
  * @param timeoutMs how long a transaction may take before it is aborted
- * @param partitions those of the ongoing or ending transaction
+ * @param partitions the partitions of the transaction that is ongoing, or whose markers are being written
  * @param startMs the start of that transaction in epoch milliseconds, or -1
  * @param updatedMs the time of the last change
- * @param succession how the producer id changes when its epochs are used up
+ * @param succession the previous and next producer id, if the id changes because its epoch would overflow
  * @param raisesEpoch true if the markers of the ending transaction have a higher epoch than its records
  */
 public record Transaction(
@@ -28,14 +29,17 @@ public record Transaction(
         Succession succession,
         boolean raisesEpoch) {
 
-    /** The highest epoch that a producer gets. The one above is reserved for fencing it. */
+    /**
+     * The highest epoch that a producer gets. {@code Short.MAX_VALUE} is reserved for fencing a producer with this
+     * epoch.
+     */
     static final short LAST_EPOCH = Short.MAX_VALUE - 1;
 
     /**
-     * The neighbouring producer ids under one transactional id, or -1.
+     * The change of producer id that is needed when a producer's 16-bit epoch is exhausted.
      *
-     * @param previous the id that the producer had until its last transaction used up the epochs
-     * @param next the id that it gets once the markers of this transaction are written
+     * @param previous the id that the producer had before its last transaction exhausted the epoch, or -1
+     * @param next the id that the producer gets once the markers of the current transaction are written, or -1
      */
     public record Succession(long previous, long next) {
         static final Succession NONE = new Succession(-1, -1);
@@ -45,7 +49,10 @@ public record Transaction(
     enum Standing {
         CURRENT,
 
-        /** The current owner, which has missed the response to its last EndTxn. */
+        /**
+         * The producer owns the transactional id, but still uses its previous epoch, because it missed the response to
+         * its last EndTxn.
+         */
         ONE_TRANSACTION_BEHIND,
 
         REPLACED,
@@ -92,14 +99,17 @@ public record Transaction(
      * Prepares the commit or abort. The producer continues with the next epoch ({@link #nextProducerId},
      * {@link #nextProducerEpoch}).
      *
-     * @param freshProducerId for a producer whose epochs are used up
+     * @param freshProducerId an unused producer id, which the producer gets if its epoch is exhausted
      */
     Transaction endingWithNextEpoch(boolean commit, long freshProducerId, long nowMs) {
         Succession next = producerEpoch >= LAST_EPOCH ? new Succession(-1, freshProducerId) : Succession.NONE;
         return ending(commit, fencingEpoch(), next, nowMs);
     }
 
-    /** Aborts the open transaction from outside, and fences its producer. */
+    /**
+     * Returns the state in which the coordinator aborts the open transaction, and fences its producer by bumping the
+     * epoch.
+     */
     Transaction fenced(long nowMs) {
         return ending(false, fencingEpoch(), Succession.NONE, nowMs);
     }

@@ -7,7 +7,11 @@ import org.apache.kafka.common.protocol.Errors;
 /** The answer to a {@link TransactionRequest}. Each request documents the type of its answer. Immutable. */
 public sealed interface TransactionAnswer {
 
-    /** @param error NONE, or why there is no producer id */
+    /**
+     * The result of an InitProducerId.
+     *
+     * @param error NONE, or the reason why no producer id was assigned
+     */
     record Begun(Errors error, long producerId, short producerEpoch) implements TransactionAnswer {
 
         static Begun refused(Errors error) {
@@ -31,7 +35,7 @@ public sealed interface TransactionAnswer {
     /** An answer that has only an error code. */
     record Done(Errors error) implements TransactionAnswer {}
 
-    /** Ended transactions that still need their markers; at least one. */
+    /** The transactions whose commit or abort is decided, and whose markers must still be written. Never empty. */
     record Ending(List<Transaction> transactions) implements TransactionAnswer {}
 
     /** The transactions, sorted by id. */

@@ -66,13 +66,16 @@ record TransactionEnd(Ended answer, @Nullable Transaction next, boolean commitsN
         if (end.commit()) {
             return new TransactionEnd(Ended.refused(Errors.INVALID_TXN_STATE), null, true);
         }
-        // An abort of an empty transaction needs no markers. The epoch is still raised, so that batches that were
-        // rejected cannot arrive late and join the next transaction.
+        // Aborting an empty transaction needs no markers. The epoch is still bumped, so that a delayed batch of this
+        // transaction cannot become part of the next one.
         return decided(
                 known.endingWithNextEpoch(false, end.freshProducerId(), nowMs).ended(nowMs));
     }
 
-    /** The transaction has ended, and its producer asks again because the answer was lost. */
+    /**
+     * Answers an EndTxn for a transaction that is not ongoing. Usually this is a retry, because the first response was
+     * lost.
+     */
     private static TransactionEnd repeated(End end, Transaction known) {
         boolean ownEpoch = end.protocol() instanceof TransactionRequest.Protocol.OwnEpoch;
         Errors tooSlow = ownEpoch ? Errors.PRODUCER_FENCED : Errors.INVALID_TXN_STATE;

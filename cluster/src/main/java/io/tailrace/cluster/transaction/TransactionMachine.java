@@ -47,7 +47,10 @@ import org.jspecify.annotations.Nullable;
 public final class TransactionMachine
         implements CoordinatorState<TransactionRequest, TransactionAnswer, TransactionMachine.Decided> {
 
-    /** The follow-up for the write that decides this id's commit or abort. */
+    /**
+     * The value that is passed to {@code onDurable} when the record that commits or aborts this transaction is durable.
+     * Its markers may then be written.
+     */
     public record Decided(String transactionalId) {}
 
     private record Timeout(String transactionalId) implements TimerKey {}
@@ -69,7 +72,7 @@ public final class TransactionMachine
     private final TransactionRules rules;
     private final JournaledMap<String, Transaction> transactions;
 
-    // The fields below are not replicated.
+    // The fields below are not stored in the log, and are lost when the coordinator changes.
 
     /**
      * Each producer's id and epoch before its last InitProducerId. A retry after a lost response carries them again.
@@ -110,7 +113,8 @@ public final class TransactionMachine
             case TransactionRequest.Verify verify -> turn.reply(ticket, new Done(verify(verify)));
             case End end -> turn.reply(ticket, end(end, turn));
             case TransactionRequest.TakeEnding take -> take(take, ticket, turn);
-            case TransactionRequest.Told told -> turn.reply(ticket, new Done(told(told, turn)));
+            case TransactionRequest.MarkersWritten written ->
+                turn.reply(ticket, new Done(onMarkersWritten(written, turn)));
             case TransactionRequest.Describe describe -> {
                 Transaction known = transactions.get(describe.transactionalId());
                 turn.reply(ticket, new Found(known == null ? List.of() : List.of(known)));
@@ -122,7 +126,7 @@ public final class TransactionMachine
     private Begun begin(Begin request, Turn<TransactionAnswer, Decided> turn) {
         String id = request.transactionalId();
         Transaction known = transactions.get(id);
-        connections.turned(id, request.connectionId());
+        connections.onTransactionBoundary(id, request.connectionId());
         if (known == null) {
             return begun(request, request.freshProducerId(), (short) 0, Succession.NONE, turn);
         }
@@ -133,8 +137,8 @@ public final class TransactionMachine
         boolean names = request.producerId() >= 0;
         boolean repeats = names && (asked.equals(before.get(id)) || usedUp(known, asked));
         boolean isCurrent = asked.equals(new ProducerIdentity(known.producerId(), known.producerEpoch()));
-        // A producer with an open transaction under the new epoch knows that epoch, so a repeat with the old one is
-        // stale.
+        // If a transaction is open under the new epoch, the producer has received the earlier response. A repeated
+        // InitProducerId with the old epoch is then a delayed duplicate.
         boolean late = repeats && known.status() == TransactionStatus.ONGOING;
         if (names && !isCurrent && (late || !repeats)) {
             return Begun.refused(Errors.PRODUCER_FENCED);
@@ -168,8 +172,8 @@ public final class TransactionMachine
     }
 
     /**
-     * Returns true if the producer still has the id whose epochs were used up, because it missed the response with the
-     * new id.
+     * Returns true if the request carries the previous producer id, whose epoch was exhausted. That happens when the
+     * producer has missed the response with its new id.
      */
     private static boolean usedUp(Transaction known, ProducerIdentity asked) {
         return asked.producerId() != known.producerId()
@@ -219,7 +223,7 @@ public final class TransactionMachine
         Transaction wider = known.with(add.partitions(), turn.nowMs());
         turn.persist(TransactionRecords.written(wider));
         if (!goesOn) {
-            turned(known, add.protocol());
+            onTransactionBoundary(known, add.protocol());
             setTimeout(wider, turn);
         }
         return Errors.NONE;
@@ -253,7 +257,7 @@ public final class TransactionMachine
         if (!timely) {
             return Ended.refused(Errors.CONCURRENT_TRANSACTIONS);
         }
-        turned(known, end.protocol());
+        onTransactionBoundary(known, end.protocol());
         if (!(end.protocol() instanceof SharedEpoch)) {
             connections.epochRaised(known.transactionalId(), next.producerEpoch());
         }
@@ -267,14 +271,14 @@ public final class TransactionMachine
 
     private boolean isTimely(Transaction known, TransactionRequest.Protocol protocol) {
         return !(protocol instanceof SharedEpoch by)
-                || connections.prove(known.transactionalId(), known.producerEpoch(), by.connectionId());
+                || connections.isCurrent(known.transactionalId(), known.producerEpoch(), by.connectionId());
     }
 
     /** Resets the detection of stale requests, because this request begins or ends a transaction. */
-    private void turned(Transaction known, TransactionRequest.Protocol protocol) {
+    private void onTransactionBoundary(Transaction known, TransactionRequest.Protocol protocol) {
         earlyCommits.forget(known.transactionalId());
         if (protocol instanceof SharedEpoch by) {
-            connections.turned(known.transactionalId(), by.connectionId());
+            connections.onTransactionBoundary(known.transactionalId(), by.connectionId());
         } else {
             connections.forget(known.transactionalId());
         }
@@ -302,7 +306,7 @@ public final class TransactionMachine
         List<Transaction> free = new ArrayList<>();
         for (String id : decided) {
             Transaction known = transactions.get(id);
-            if (known != null && !take.inHand().contains(id)) {
+            if (known != null && !take.inProgress().contains(id)) {
                 free.add(known);
             }
         }
@@ -313,22 +317,23 @@ public final class TransactionMachine
         }
     }
 
-    private Errors told(TransactionRequest.Told told, Turn<TransactionAnswer, Decided> turn) {
-        Transaction known = transactions.get(told.transactionalId());
-        if (known == null || known.producerId() != told.producerId()) {
+    private Errors onMarkersWritten(TransactionRequest.MarkersWritten written, Turn<TransactionAnswer, Decided> turn) {
+        Transaction known = transactions.get(written.transactionalId());
+        if (known == null || known.producerId() != written.producerId()) {
             return Errors.INVALID_PRODUCER_ID_MAPPING;
         }
-        if (known.producerEpoch() != told.producerEpoch()) {
+        if (known.producerEpoch() != written.producerEpoch()) {
             return Errors.PRODUCER_FENCED;
         }
         if (known.status().isEnding()) {
-            decided.remove(told.transactionalId());
-            if (!waiting.isAwaited(told.transactionalId())) {
-                turn.noHurry(); // no hurry: if this record is lost, the markers are just written again
+            decided.remove(written.transactionalId());
+            if (!waiting.isAwaited(written.transactionalId())) {
+                // This record may wait for a larger batch: if it is lost, the markers are simply written again.
+                turn.allowLinger();
             }
             turn.persist(TransactionRecords.written(known.ended(turn.nowMs())));
-            turn.cancelTimer(new WaitingAdds.WaitTimeout(told.transactionalId()));
-            waiting.release(told.transactionalId()).forEach(it -> add(it.request(), it.ticket(), turn));
+            turn.cancelTimer(new WaitingAdds.WaitTimeout(written.transactionalId()));
+            waiting.release(written.transactionalId()).forEach(it -> add(it.request(), it.ticket(), turn));
         }
         return Errors.NONE;
     }

@@ -8,8 +8,8 @@ import org.apache.kafka.common.TopicPartition;
 public sealed interface TransactionRequest {
 
     /**
-     * The way in which a request is tied to the current transaction, so that a delayed request of an earlier one is
-     * detected.
+     * The transaction protocol that a producer uses. It determines how the coordinator detects a delayed request of an
+     * earlier transaction.
      */
     sealed interface Protocol {
 
@@ -26,12 +26,13 @@ public sealed interface TransactionRequest {
     }
 
     /**
-     * A producer starts or restarts. Earlier producers of the id are fenced, and their open transaction is aborted
-     * first. Answered with {@link TransactionAnswer.Begun}.
+     * An InitProducerId request: a producer starts or restarts. Earlier producers of the id are fenced, and their open
+     * transaction is aborted first. Answered with {@link TransactionAnswer.Begun}.
      *
      * @param producerId the producer's current id, if it only wants the next epoch (KIP-360); else -1
      * @param producerEpoch its current epoch
-     * @param freshProducerId for an id that has none, or whose epochs are used up
+     * @param freshProducerId an unused producer id, which is assigned if the transactional id is new or its epoch is
+     *     exhausted
      * @param connectionId the connection of the request
      */
     record Begin(
@@ -62,7 +63,8 @@ public sealed interface TransactionRequest {
     /**
      * The producer commits or aborts. Answered with {@link TransactionAnswer.Ended} when the decision is durable.
      *
-     * @param freshProducerId for a producer whose epochs this transaction uses up ({@link #usesUpEpochs}); else -1
+     * @param freshProducerId an unused producer id if this transaction exhausts the producer's epoch
+     *     ({@link #exhaustsEpoch}); otherwise -1
      */
     record End(
             String transactionalId,
@@ -74,27 +76,32 @@ public sealed interface TransactionRequest {
             implements TransactionRequest {
 
         /**
-         * Returns true if a producer needs a new id after a transaction of this epoch, if each has an epoch of its own.
+         * Returns true if this epoch cannot be bumped any further. A producer that bumps its epoch with each
+         * transaction (KIP-890) then needs a new producer id when the transaction ends.
          */
-        public static boolean usesUpEpochs(short producerEpoch) {
+        public static boolean exhaustsEpoch(short producerEpoch) {
             return producerEpoch >= Transaction.LAST_EPOCH;
         }
     }
 
     /**
-     * The writer of markers asks for work. Answered with {@link TransactionAnswer.Ending} as soon as there is a transaction that
-     * it does not have yet.
+     * Asks for the transactions whose markers must be written. The component that writes markers sends this as a long
+     * poll. Answered with {@link TransactionAnswer.Ending} as soon as there is such a transaction outside
+     * {@code inProgress}.
      *
-     * @param inHand ids of the transactions that it is already writing markers for
+     * @param inProgress the transactional ids for which the sender is already writing markers
      */
-    record TakeEnding(Set<String> inHand) implements TransactionRequest {
+    record TakeEnding(Set<String> inProgress) implements TransactionRequest {
         public TakeEnding {
-            inHand = Set.copyOf(inHand);
+            inProgress = Set.copyOf(inProgress);
         }
     }
 
-    /** Reports that all markers of an ending transaction are written. Answered with {@link TransactionAnswer.Done}. */
-    record Told(String transactionalId, long producerId, short producerEpoch) implements TransactionRequest {}
+    /**
+     * Reports that all commit or abort markers of a transaction are written. Answered with
+     * {@link TransactionAnswer.Done}.
+     */
+    record MarkersWritten(String transactionalId, long producerId, short producerEpoch) implements TransactionRequest {}
 
     /**
      * Looks up one transactional id. Answered with {@link TransactionAnswer.Found}, which is empty for an unknown id.

@@ -8,23 +8,24 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Producers that begin their next transaction while the markers of the last one are being written. They wait here for a moment,
- * because a retry after CONCURRENT_TRANSACTIONS would take many times as long. Soft state.
+ * Holds the AddPartitionsToTxn requests of producers that begin their next transaction while the markers of the
+ * previous one are still being written. A short wait here is much faster than the client's retry after
+ * CONCURRENT_TRANSACTIONS. This state is not replicated.
  */
 final class WaitingAdds {
 
-    /** How long a request waits. */
+    /** The maximum time that an AddPartitionsToTxn request waits for the markers of the previous transaction. */
     static final long MAX_WAIT_MS = 100;
 
     /**
-     * The maximum number of waiting requests for one id. A producer writes to several nodes at once, and each of them
-     * sends one.
+     * The maximum number of waiting AddPartitionsToTxn requests for one transactional id. There can be several, because
+     * each partition leader that the producer writes to sends its own.
      */
     private static final int MAX_WAITING = 100;
 
     record Waiting(TransactionRequest.Add request, long ticket) {}
 
-    /** The timer that ends the wait of this id's requests. */
+    /** The timer that ends the wait of the AddPartitionsToTxn requests of this transactional id. */
     record WaitTimeout(String transactionalId) implements TimerKey {}
 
     private final Map<String, List<Waiting>> byId = new HashMap<>();

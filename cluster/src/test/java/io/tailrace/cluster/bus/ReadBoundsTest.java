@@ -53,7 +53,7 @@ class ReadBoundsTest {
 
         assertThat(budget.claimFirst()).isTrue();
         assertThat(budget.claimFirst()).isFalse();
-        budget.passFirst();
+        budget.releaseFirst();
         assertThat(budget.claimFirst()).isTrue();
     }
 

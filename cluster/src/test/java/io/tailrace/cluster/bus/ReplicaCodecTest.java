@@ -30,13 +30,13 @@ class ReplicaCodecTest {
             new ReplicaMessage.Fetch(7, 3, 500, 9, new FetchNumber(1L << 40, 6), List.of(part(5, 9, 1L << 50, 8, 70))),
             new ReplicaMessage.Fetch(7, 3, 500, 9, new FetchNumber(0, 1), List.of()),
             new ReplicaMessage.Fetched(
-                    CopySession.Outcome.NEWS,
+                    CopySession.Outcome.IN_SESSION,
                     List.of(part(0, 0, 0, -1), part(5, 9, 1L << 50, 8)),
                     List.of(
                             new ReplicaMessage.Result(
                                     FetchAnswer.refused(Errors.FENCED_LEADER_EPOCH), ByteBuffer.allocate(0)),
                             new ReplicaMessage.Result(new FetchAnswer(Errors.NONE, 90, 4, null, 77), RECORDS))),
-            new ReplicaMessage.Fetched(CopySession.Outcome.NEWS, List.of(), List.of()),
+            new ReplicaMessage.Fetched(CopySession.Outcome.IN_SESSION, List.of(), List.of()),
             new ReplicaMessage.Fetched(CopySession.Outcome.UNKNOWN, List.of(), List.of()),
             new ReplicaMessage.Fetched(List.of(
                     new ReplicaMessage.Result(new FetchAnswer(Errors.NONE, 90, 4, null, 77), RECORDS),

@@ -73,7 +73,8 @@ class InternalTopicsTest {
     }
 
     private void assertThatWritesCount() {
-        assertThat(partitions()).allSatisfy(it -> assertThat(it.isr()).hasSizeGreaterThanOrEqualTo(it.leastInSync(2)));
+        assertThat(partitions())
+                .allSatisfy(it -> assertThat(it.isr()).hasSizeGreaterThanOrEqualTo(it.effectiveMinIsr(2)));
     }
 
     @Test

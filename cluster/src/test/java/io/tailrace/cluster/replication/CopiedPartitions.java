@@ -264,7 +264,7 @@ final class CopiedPartitions {
         if (results == null && fate == Fate.ARRIVES) {
             outcome = CopySession.Outcome.UNKNOWN;
         } else if (results != null && fate == Fate.ARRIVES) {
-            outcome = inSessions ? CopySession.Outcome.NEWS : CopySession.Outcome.WITHOUT_SESSION;
+            outcome = inSessions ? CopySession.Outcome.IN_SESSION : CopySession.Outcome.WITHOUT_SESSION;
             results.forEach(it -> follow(
                     followerId,
                     it.told.partition,
@@ -272,7 +272,7 @@ final class CopiedPartitions {
                     it.records));
         }
         CopySession.Unanswered unanswered = follower.session.ended(outcome, nowMs);
-        if (unanswered != CopySession.Unanswered.KEPT) {
+        if (unanswered != CopySession.Unanswered.PARKED) {
             sendAgain(followerId, follower, unanswered == CopySession.Unanswered.FAILED);
         }
         if (outcome == CopySession.Outcome.UNKNOWN && unanswered == CopySession.Unanswered.RECALLED) {
@@ -302,7 +302,7 @@ final class CopiedPartitions {
         }
         List<Told> all = new ArrayList<>(positions);
         if (session != null) {
-            all.addAll(session.takeNews());
+            all.addAll(session.takeAnswerable());
         }
         List<Result> results = new ArrayList<>();
         for (Told it : all) {
@@ -327,9 +327,9 @@ final class CopiedPartitions {
                                 it.position.logStartOffset(),
                                 session == null || startsLater
                                         ? null
-                                        : new LeaderEvent.Keeping(
+                                        : new LeaderEvent.SessionFetch(
                                                 session, it.position.lastFetchedEpoch(), it.highWatermark)));
-                if (!led.leader.keeps(followerId)) {
+                if (!led.leader.hasParked(followerId)) {
                     int records = (int) (led.log.end - it.position.fetchOffset());
                     long base = records == 0 ? -1 : it.position.fetchOffset();
                     results.add(new Result(

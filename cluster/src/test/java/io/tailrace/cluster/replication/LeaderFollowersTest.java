@@ -220,8 +220,8 @@ class LeaderFollowersTest {
         append(5);
         fetch(2, 5);
         FollowerSession<String> session = new FollowerSessions<String>().fetched(2, 20, new FetchNumber(0, 0));
-        step(new FollowerFetched<>(2, 20, EPOCH, 5, 5, 0, new LeaderEvent.Keeping(session, EPOCH, 5)));
-        assertThat(leader.keeps(2)).isTrue();
+        step(new FollowerFetched<>(2, 20, EPOCH, 5, 5, 0, new LeaderEvent.SessionFetch(session, EPOCH, 5)));
+        assertThat(leader.hasParked(2)).isTrue();
 
         nowMs += 10 * LAG_MS;
         assertThat(step(new Ticked<>(5))).isEmpty();

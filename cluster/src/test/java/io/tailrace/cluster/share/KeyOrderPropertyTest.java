@@ -71,8 +71,8 @@ class KeyOrderPropertyTest {
                     } else if (underway != null) {
                         durable = underway;
                         partition.saved();
-                        for (GivenUp range : partition.givenUp(durable)) {
-                            partition.setAside(range.first(), range.last());
+                        for (DeadLetterRange range : partition.givenUp(durable)) {
+                            partition.finishArchiving(range.first(), range.last());
                         }
                     }
                     underway = null;
@@ -121,7 +121,7 @@ class KeyOrderPropertyTest {
         long from = partition.nextOffset();
         List<FoundBatch> found = log(from);
         if (found.isEmpty()) {
-            partition.nothingBetween(from, RECORDS - 1);
+            partition.archiveGap(from, RECORDS - 1);
             return;
         }
         for (AcquiredRecords part : partition.acquire("m" + member, from, found, max, exact, limits, nowMs)) {

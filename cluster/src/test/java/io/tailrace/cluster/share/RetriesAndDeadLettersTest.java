@@ -59,12 +59,13 @@ class RetriesAndDeadLettersTest {
         assertThat(acquire(1, LETTERS, 0)).containsExactly(new AcquiredRecords(3, 3, 2));
         say(3, 3, AcknowledgeType.RELEASE, LETTERS, 0);
         SavedShare saved = partition.save();
-        assertThat(partition.givenUp(saved)).containsExactly(new GivenUp(0, 1, 1), new GivenUp(3, 3, 2));
+        assertThat(partition.givenUp(saved))
+                .containsExactly(new DeadLetterRange(0, 1, 1), new DeadLetterRange(3, 3, 2));
         assertThat(partition.startOffset()).isZero();
-        partition.setAside(0, 1);
-        assertThat(partition.givenUp(saved)).containsExactly(new GivenUp(3, 3, 2));
+        partition.finishArchiving(0, 1);
+        assertThat(partition.givenUp(saved)).containsExactly(new DeadLetterRange(3, 3, 2));
         assertThat(partition.startOffset()).isEqualTo(3);
-        partition.setAside(3, 3);
+        partition.finishArchiving(3, 3);
         assertThat(partition.startOffset()).isEqualTo(4);
     }
 
@@ -74,7 +75,7 @@ class RetriesAndDeadLettersTest {
         say(0, 0, AcknowledgeType.REJECT, LETTERS, 0);
         SavedShare saved = partition.save();
         say(1, 1, AcknowledgeType.REJECT, LETTERS, 0);
-        assertThat(partition.givenUp(saved)).containsExactly(new GivenUp(0, 0, 1));
+        assertThat(partition.givenUp(saved)).containsExactly(new DeadLetterRange(0, 0, 1));
     }
 
     @Test
@@ -84,7 +85,7 @@ class RetriesAndDeadLettersTest {
         SavedShare saved = partition.save();
         SharePartition successor = new SharePartition(saved);
         assertThat(successor.nextOffset()).isEqualTo(1);
-        assertThat(successor.givenUp(saved)).containsExactly(new GivenUp(0, 0, 1));
+        assertThat(successor.givenUp(saved)).containsExactly(new DeadLetterRange(0, 0, 1));
     }
 
     @Test
@@ -94,7 +95,7 @@ class RetriesAndDeadLettersTest {
             say(ten.first(), ten.last(), AcknowledgeType.REJECT, LETTERS, 0);
         }
         assertThat(partition.room(1, LETTERS)).isZero();
-        partition.setAside(0, 0);
+        partition.finishArchiving(0, 0);
         assertThat(partition.room(10, LETTERS)).isEqualTo(1);
     }
 

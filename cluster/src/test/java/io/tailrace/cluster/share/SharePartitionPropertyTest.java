@@ -95,7 +95,7 @@ class SharePartitionPropertyTest {
         long from = partition.nextOffset();
         List<FoundBatch> found = log(from);
         if (found.isEmpty()) {
-            partition.nothingBetween(from, RECORDS - 1);
+            partition.archiveGap(from, RECORDS - 1);
             return;
         }
         for (AcquiredRecords part : partition.acquire(member, from, found, max, exact, LIMITS, nowMs)) {

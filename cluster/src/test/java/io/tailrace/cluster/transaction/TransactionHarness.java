@@ -115,7 +115,7 @@ final class TransactionHarness extends CoordinatorHarness<TransactionRequest, Tr
                 producer.producerEpoch(),
                 commit,
                 protocol,
-                TransactionRequest.End.usesUpEpochs(producer.producerEpoch()) ? freshProducerId++ : -1);
+                TransactionRequest.End.exhaustsEpoch(producer.producerEpoch()) ? freshProducerId++ : -1);
     }
 
     Ending take() {
@@ -132,7 +132,7 @@ final class TransactionHarness extends CoordinatorHarness<TransactionRequest, Tr
     }
 
     static TransactionRequest toldOf(Transaction ending) {
-        return new TransactionRequest.Told(ID, ending.producerId(), ending.producerEpoch());
+        return new TransactionRequest.MarkersWritten(ID, ending.producerId(), ending.producerEpoch());
     }
 
     /** Reports that the markers of the ending transaction are written. */

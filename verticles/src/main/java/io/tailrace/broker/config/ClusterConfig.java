@@ -147,7 +147,7 @@ public record ClusterConfig(
             "Whether a stopping node first hands its leaderships to other nodes. It waits at most 10 seconds for that.");
     static final Key<Long> SHUTDOWN_WAIT = Key.number(
             "controlled.shutdown.wait.ms",
-            Scaling.USUAL_SHUTDOWN_WAIT_MS,
+            Scaling.DEFAULT_SHUTDOWN_WAIT_MS,
             0,
             "milliseconds",
             "How long a node that is stopped waits while a partition would have fewer replicas in sync than"
@@ -162,7 +162,7 @@ public record ClusterConfig(
                     + " at run time.");
     static final Key<Integer> MOVE_DISK = Key.integer(
             "replica.move.disk.max.percent",
-            Scaling.USUAL_DISK_MAX_PERCENT,
+            Scaling.DEFAULT_DISK_MAX_PERCENT,
             1,
             100,
             "percent",

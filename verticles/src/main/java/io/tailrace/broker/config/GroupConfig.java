@@ -109,7 +109,7 @@ public record GroupConfig(
     private static int minInSync(Settings settings, TopicConfig topics) {
         return Optional.ofNullable(topics.defaults().get(MIN_IN_SYNC_REPLICAS_CONFIG))
                 .map(Integer::parseInt)
-                .orElseGet(() -> InternalTopic.usualMinInSync(settings.get(OFFSETS_REPLICATION)));
+                .orElseGet(() -> InternalTopic.defaultMinInSync(settings.get(OFFSETS_REPLICATION)));
     }
 
     static GroupConfig from(Settings settings, TopicConfig topics) {

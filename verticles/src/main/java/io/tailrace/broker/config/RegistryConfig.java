@@ -40,7 +40,7 @@ public record RegistryConfig(boolean isEnabled, int port) {
 
     /** Returns the topic {@code _schemas}, unless the registry is disabled. */
     public List<InternalTopic> topics() {
-        int minInSync = InternalTopic.usualMinInSync(REPLICAS);
+        int minInSync = InternalTopic.defaultMinInSync(REPLICAS);
         return isEnabled
                 ? List.of(new InternalTopic(RegistryRecord.TOPIC, 1, REPLICAS, minInSync, SEGMENT_BYTES))
                 : List.of();

@@ -113,7 +113,7 @@ public record ShareConfig(
                         settings.get(STATE_PARTITIONS),
                         settings.get(STATE_REPLICATION),
                         settings.explicit(STATE_MIN_ISR)
-                                .orElseGet(() -> InternalTopic.usualMinInSync(settings.get(STATE_REPLICATION))),
+                                .orElseGet(() -> InternalTopic.defaultMinInSync(settings.get(STATE_REPLICATION))),
                         settings.get(STATE_SEGMENT)));
     }
 }

@@ -21,6 +21,6 @@ record MinInSyncRule(int nodeDefault) {
     int spareReplicas(TopicImage topic, PartitionImage partition) {
         String own = topic.configs().get(KEY);
         return partition.isr().size()
-                - partition.leastInSync(own == null ? nodeDefault : Integer.parseInt(own.strip()));
+                - partition.effectiveMinIsr(own == null ? nodeDefault : Integer.parseInt(own.strip()));
     }
 }

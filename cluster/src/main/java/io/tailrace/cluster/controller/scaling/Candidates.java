@@ -11,15 +11,21 @@ import java.util.Optional;
 import java.util.function.IntPredicate;
 
 /**
- * Chooses the partitions of a topic that move to joining nodes. The giving node's partitions are scanned once for each
- * receiving node, so the cost grows with the topic's size and not with its square.
+ * Chooses which partitions of a topic move to the nodes that join the cluster. The partitions of each source node are
+ * scanned only once for each destination node, so the cost is linear in the topic's size rather than quadratic.
  */
 final class Candidates {
 
-    /** The number of partitions among which a joining node chooses. */
+    /**
+     * The number of movable partitions that are compared when one is chosen for a joining node. It bounds the cost of
+     * each choice.
+     */
     private static final int WINDOW_SIZE = 50;
 
-    /** The replicas on one node, split by whether they are the preferred leader. */
+    /**
+     * Selects the partitions that have a replica on {@code node}: those of which it is the preferred leader if
+     * {@code leads} is true, and otherwise the rest.
+     */
     private record Source(int node, boolean leads) {}
 
     private record Route(Source source, int taker) {}
@@ -33,7 +39,10 @@ final class Candidates {
     /** For each pair of nodes, the number of partitions with a replica on both. */
     private final Map<Integer, Map<Integer, Integer>> shared = new HashMap<>();
 
-    /** @param targets by partition: its replicas; the caller changes them and calls {@link #count} before and after */
+    /**
+     * @param targets the planned replicas of each partition. When the caller changes an entry, it must call
+     *     {@link #count} with -1 before the change and with 1 after it
+     */
     Candidates(List<List<Integer>> targets) {
         this.targets = targets;
         for (int partition = 0; partition < targets.size(); partition++) {
@@ -47,7 +56,10 @@ final class Candidates {
         }
     }
 
-    /** Adds the replicas of a partition to the counts of shared partitions, or subtracts them. */
+    /**
+     * Updates the counts of partitions that each pair of nodes has in common: adds this partition if {@code change} is
+     * 1, and removes it if {@code change} is -1.
+     */
     void count(int partition, int change) {
         List<Integer> target = targets.get(partition);
         for (int node : target) {
@@ -57,11 +69,13 @@ final class Candidates {
     }
 
     /**
-     * Returns the best partition to move from {@code giver} to {@code taker}: the one whose other nodes share the
-     * fewest partitions with the taker. Nodes that join together would otherwise get the same partitions, and could not
-     * take over from each other when one of them leaves.
+     * Returns the best partition whose replica can move from node {@code giver} to node {@code taker}. That is the
+     * partition whose other replicas are on nodes that have the fewest partitions in common with the taker. Otherwise
+     * nodes that join together would get the same partitions, and could not take over each other's replicas when one of
+     * them leaves.
      *
-     * @param leads whether the giver is the partition's preferred leader
+     * @param leads true to choose among the partitions whose preferred leader is the giver, false to choose among the
+     *     others
      * @param isMovable once false for a partition, it must stay false
      */
     Optional<Integer> best(int giver, int taker, boolean leads, IntPredicate isMovable) {

@@ -23,20 +23,20 @@ import org.apache.kafka.common.TopicPartition;
  * Moves leaders away from nodes that receive much more producer traffic than others. Another in-sync replica becomes
  * the leader and the preferred replica, so no data is copied.
  *
- * <p>This controller does not move a partition again for an hour. Coordinator topics are never moved, because their
- * groups would have to find the new coordinator.
+ * <p>A partition's leader is moved at most once an hour, unless the controller changes. Coordinator topics are never
+ * moved, because their groups would have to find the new coordinator.
  */
 public final class HotLeaders {
 
     /** The fraction by which a node's traffic may exceed the average. */
     private static final double MAX_EXCESS_RATIO = 0.1;
 
-    /** A smaller excess over the average is not worth a move. */
+    /** A node's leaders are moved only if its producer traffic exceeds the cluster's average by at least this much. */
     private static final long MIN_EXCESS_BYTES_PER_SECOND = 1 << 20;
 
     private static final int MAX_MOVES_PER_ROUND = 10;
 
-    static final long REST_MS = 3_600_000;
+    static final long COOLDOWN_MS = 3_600_000;
 
     private record Led(TopicImage topic, PartitionImage partition, long bytesPerSecond) {
 
@@ -63,7 +63,7 @@ public final class HotLeaders {
      * @param nodes the nodes that may lead
      */
     public void balance(List<Integer> nodes, long nowMs, Draft draft) {
-        movedMs.values().removeIf(whenMs -> nowMs - whenMs >= REST_MS);
+        movedMs.values().removeIf(whenMs -> nowMs - whenMs >= COOLDOWN_MS);
         if (nodes.size() < 2 || loads.areAwaited(draft.image())) {
             return;
         }

@@ -14,10 +14,11 @@ import java.util.function.Function;
 import java.util.function.IntUnaryOperator;
 
 /**
- * Passes items, such as replicas or leaderships, between nodes until their counts are as equal as the choices of the items allow.
+ * Moves items, such as replicas or leaderships, between nodes until the nodes' counts are as equal as possible. Each
+ * item can go only to certain nodes.
  *
- * <p>The fullest node may have no item that can go to the emptiest one. It then passes one to a third node, which
- * passes another one on.
+ * <p>The fullest node may have no item that can go to the emptiest node. It then passes an item to a third node, which
+ * passes one of its own items on.
  *
  * @param <T> the items
  */
@@ -51,8 +52,8 @@ final class Levelling<T> {
     }
 
     /**
-     * Moves items until the counts are level. It terminates, because each chain of moves brings two counts closer and
-     * leaves all others unchanged.
+     * Moves items until the nodes' counts are as even as possible. The loop terminates, because each chain of moves
+     * brings the counts of two nodes closer and leaves all others unchanged.
      */
     void level() {
         while (relieveOne()) {
@@ -61,7 +62,8 @@ final class Levelling<T> {
     }
 
     private boolean relieveOne() {
-        // Skip the nodes that a failed search from a fuller node has visited: they lead to no emptier node.
+        // The searches share this set. If a search from a fuller node has visited a node and failed, no sufficiently
+        // empty node can be reached from there, so it is skipped.
         Set<Integer> seen = new HashSet<>();
         List<Integer> fullestFirst = items.keySet().stream()
                 .sorted(Comparator.comparingInt(node -> -count.applyAsInt(node)))
@@ -74,7 +76,10 @@ final class Levelling<T> {
         return false;
     }
 
-    /** Finds the shortest chain of moves to a node with at least two items fewer. */
+    /**
+     * Looks for the shortest chain of moves from node {@code full} to a node that has at least two items fewer, and
+     * carries it out. Returns false if there is no such chain.
+     */
     private boolean relieve(int full, Set<Integer> seen) {
         Map<Integer, Step<T>> reachedBy = new HashMap<>();
         Queue<Integer> next = new ArrayDeque<>(List.of(full));

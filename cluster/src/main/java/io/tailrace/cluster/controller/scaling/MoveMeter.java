@@ -15,12 +15,15 @@ import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Measures how much of the moves of replicas is left, and estimates how long it takes. */
+/** Measures the remaining work of the automatic replica moves, and estimates how long it will take. */
 public final class MoveMeter {
 
     private static final long SAMPLE_INTERVAL_MS = 5_000;
 
-    /** The number of samples for the rate. They cover the last two minutes. */
+    /**
+     * The number of progress samples from which the speed of the replica moves is computed. They cover the last two
+     * minutes.
+     */
     private static final int SAMPLES = 24;
 
     /** The fixed cost of moving one replica, expressed in bytes. */
@@ -57,7 +60,7 @@ public final class MoveMeter {
     }
 
     /** Recomputes the progress, at most every few seconds. */
-    public void look(long nowMs, ClusterImage image, boolean blocked, int slowCopies) {
+    public void update(long nowMs, ClusterImage image, boolean blocked, int slowCopies) {
         if (nowMs - sampledMs < SAMPLE_INTERVAL_MS) {
             return;
         }
@@ -148,8 +151,8 @@ public final class MoveMeter {
     }
 
     /**
-     * Estimates the replicas and bytes that joining nodes still need for their share, assuming replicas of average
-     * size.
+     * Estimates how many replicas and bytes must still move to the joining nodes until they hold as many replicas as
+     * the average node. It assumes replicas of average size.
      */
     private Remaining joining(ScalingNodes nodes, ClusterImage image) {
         if (nodes.joining().isEmpty()) {

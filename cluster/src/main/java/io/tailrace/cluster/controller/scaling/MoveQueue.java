@@ -15,10 +15,11 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The planned moves of one topic that have not begun. A node copies only a few replicas at a time, and planning the topic again
- * for each of them would cost the square of its size.
+ * The planned reassignments of one topic that have not started yet. They are queued because a node copies only a few
+ * replicas at a time, and planning the topic again whenever one finishes would take quadratic time.
  *
- * <p>A move is dropped if its partition or its nodes have changed since the plan. The next pass plans it again.
+ * <p>A move is dropped if its partition or its nodes have changed since it was planned. The next pass over all topics
+ * plans it again.
  */
 final class MoveQueue {
 
@@ -42,7 +43,7 @@ final class MoveQueue {
 
     private final Uuid topicId;
 
-    /** The moves, keyed by the first node that each one adds. */
+    /** The queued reassignments, keyed by the id of the first node that gets a new replica from each. */
     private final Map<Integer, Deque<Move>> moves = new TreeMap<>();
 
     MoveQueue(Uuid topicId, List<Move> planned) {

@@ -33,25 +33,29 @@ public final class NodeLoads {
     private final int diskMaxPercent;
     private final Map<Integer, NodeLoad> nodes = new HashMap<>();
 
-    /** Nodes that were asked to report everything. */
+    /** The nodes that were asked for a full report of their partition sizes, and have not begun to send it. */
     private final Set<Integer> asked = new HashSet<>();
 
-    /** Nodes that were active when this controller began, and have sent it no report since. */
+    /**
+     * The nodes that were active when this node became the controller, and have not reported their disk usage to it
+     * yet.
+     */
     private final Set<Integer> unheard = new HashSet<>();
 
     /**
-     * By node: the number of the first measurement ({@link NodeLoad#looks}) that will include its newly led partitions;
-     * 0 until its next report arrives.
+     * The nodes whose reports may lack the sizes of partitions that they have just begun to lead. Each maps to the
+     * number of its first disk usage measurement that will include them ({@link NodeLoad#measurements}), or to 0 until
+     * its next report arrives.
      */
-    private final Map<Integer, Long> awaitedLooks = new HashMap<>();
+    private final Map<Integer, Long> awaitedMeasurements = new HashMap<>();
 
     private final Map<Uuid, Sizes> topics = new HashMap<>();
     private final Set<Uuid> busy = new HashSet<>();
 
     /**
-     * By node: the partitions that were moved there and are missing from its reported disk usage. Each maps to the
-     * number of the first measurement that will include it, or to 0 while it is being copied. Many small partitions may
-     * arrive between two reports.
+     * By node, the partitions that were moved there but are not included in its reported disk usage yet. Each maps to
+     * the number of the node's first measurement that will include it, or to 0 while it is being copied. Without this,
+     * many small partitions that arrive between two reports could overfill the disk.
      */
     private final Map<Integer, Map<TopicPartition, Long>> arrivals = new HashMap<>();
 
@@ -75,13 +79,14 @@ public final class NodeLoads {
         nodes.clear();
         asked.clear();
         unheard.clear();
-        awaitedLooks.clear();
+        awaitedMeasurements.clear();
         for (BrokerImage broker : image.brokers().values()) {
             if (broker.active()) {
                 unheard.add(broker.id());
             } else {
-                // When the node returns, it may lead partitions that have no leader now.
-                awaitedLooks.put(broker.id(), 0L);
+                // When this inactive node returns, it may become the leader of partitions that have none now. Their
+                // sizes are unknown, so moves must wait for a fresh report from it.
+                awaitedMeasurements.put(broker.id(), 0L);
             }
         }
         topics.clear();
@@ -93,13 +98,13 @@ public final class NodeLoads {
         nodes.remove(node);
         asked.remove(node);
         arrivals.remove(node);
-        awaitedLooks.remove(node);
+        awaitedMeasurements.remove(node);
     }
 
     /** Records a heartbeat without a load report, as nodes of earlier releases send. */
     public void heardWithoutLoad(int node) {
         unheard.remove(node);
-        awaitedLooks.remove(node);
+        awaitedMeasurements.remove(node);
     }
 
     /** Records that a partition is about to be copied to the node. */
@@ -107,7 +112,10 @@ public final class NodeLoads {
         arrivals.computeIfAbsent(node, first -> new HashMap<>()).put(partition, 0L);
     }
 
-    /** Takes a report. Returns false if the node must send a full one, because this controller lacks its earlier reports. */
+    /**
+     * Records a node's report of its disk usage. Returns false if the report is incremental and this controller lacks
+     * the earlier ones, so that the node must send a full report.
+     */
     public boolean heard(int node, NodeLoad load, ClusterImage image) {
         if (!load.fromStart() && !nodes.containsKey(node)) {
             asked.add(node);
@@ -116,11 +124,12 @@ public final class NodeLoads {
         asked.remove(node);
         unheard.remove(node);
         NodeLoad before = nodes.put(node, load);
-        boolean hasRestarted = before != null && load.looks() < before.looks();
-        // Skip one measurement, which may have started before the leaders changed.
-        awaitedLooks.replace(node, 0L, load.looks() + 2);
-        if (hasRestarted || load.looks() >= awaitedLooks.getOrDefault(node, 0L)) {
-            awaitedLooks.remove(node);
+        boolean hasRestarted = before != null && load.measurements() < before.measurements();
+        // Wait for the node's second next measurement of its disk usage. The next one may have started before the node
+        // became the leader of more partitions.
+        awaitedMeasurements.replace(node, 0L, load.measurements() + 2);
+        if (hasRestarted || load.measurements() >= awaitedMeasurements.getOrDefault(node, 0L)) {
+            awaitedMeasurements.remove(node);
         }
         if (before == null && image.brokers().size() > 1) {
             index.follow(image);
@@ -128,10 +137,13 @@ public final class NodeLoads {
         }
         Map<TopicPartition, Long> arrived = arrivals.get(node);
         if (arrived != null) {
-            arrived.values().removeIf(look -> look > 0 && look <= load.looks());
-            // Skip one measurement, which may have started before the copy was complete.
-            arrived.replaceAll((partition, look) ->
-                    look > 0 || index.copying(node).contains(partition) ? look : Long.valueOf(load.looks() + 2));
+            arrived.values().removeIf(measurement -> measurement > 0 && measurement <= load.measurements());
+            // A completed copy counts as included in the node's second next measurement of its disk usage. The next one
+            // may have started before the copy was complete.
+            arrived.replaceAll((partition, measurement) ->
+                    measurement > 0 || index.copying(node).contains(partition)
+                            ? measurement
+                            : Long.valueOf(load.measurements() + 2));
         }
         for (NodeLoad.Replica replica : load.led()) {
             image.topic(replica.topicId()).ifPresent(topic -> take(topic, replica));
@@ -162,19 +174,23 @@ public final class NodeLoads {
     }
 
     /**
-     * Returns true if an active node has not reported all its sizes yet. No move is planned until then. If such a node
-     * goes away, the new leaders of its partitions must report their sizes.
+     * Returns true if an active node has not reported the sizes of all partitions that it leads. No replica move is
+     * planned until then. If such a node goes down, all nodes must report again, because they may now lead its
+     * partitions.
      */
     boolean areAwaited(ClusterImage image) {
         if (unheard.removeIf(node -> !isActive(node, image))) {
-            image.brokers().keySet().forEach(node -> awaitedLooks.put(node, 0L));
+            image.brokers().keySet().forEach(node -> awaitedMeasurements.put(node, 0L));
         }
         return !unheard.isEmpty()
-                || awaitedLooks.keySet().stream().anyMatch(node -> isActive(node, image))
+                || awaitedMeasurements.keySet().stream().anyMatch(node -> isActive(node, image))
                 || areIncomplete(image);
     }
 
-    /** Returns true if an active node is in the middle of a report. */
+    /**
+     * Returns true if an active node has not finished its full report of partition sizes, which may span several
+     * heartbeats.
+     */
     boolean areIncomplete(ClusterImage image) {
         return asked.stream().anyMatch(node -> isActive(node, image))
                 || nodes.entrySet().stream()
@@ -210,8 +226,8 @@ public final class NodeLoads {
     }
 
     /**
-     * Returns the bytes that moves may still put on a node after its running copies. Negative if its disks are already
-     * too full.
+     * Returns the disk space that is left on a node for further replica moves, after subtracting the bytes that its
+     * running moves will add. Negative if its disks are already above the limit.
      */
     long room(int node, ClusterImage image) {
         NodeLoad load = nodes.get(node);

@@ -30,13 +30,15 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves replicas when the cluster grows or shrinks: a node that joins receives its share, one that leaves loses all it
- * has, one that is lost is replaced, and partitions get the number of replicas that is wanted for them.
+ * Reassigns replicas automatically when the cluster grows or shrinks. A joining node receives its share of the
+ * replicas, the replicas of a leaving or lost node move to other nodes, and each partition is brought to its wanted
+ * replication factor.
  *
- * <p>The controller goes through all topics, a few thousand partitions in each step, and plans each by itself
- * ({@link TopicMoves}). A node copies {@link ScalingNodes#MAX_CONCURRENT_COPIES} replicas at a time; the next step begins when
- * one of them has caught up. Topics of coordinators move last. No plan is stored: a new controller begins again from
- * the image. After a pass in which nothing moved, the controller stays idle until a node or a setting changes.
+ * <p>The controller makes passes over all topics, a few thousand partitions in each step, and plans each topic
+ * separately ({@link TopicMoves}). A node copies at most {@link ScalingNodes#MAX_CONCURRENT_COPIES} replicas at a time;
+ * the next step begins when one of them has caught up. Coordinator topics move last. No plan is stored, so a new
+ * controller starts again from the metadata image. After a pass in which nothing moved, the controller stays idle until
+ * a node or a setting changes.
  */
 public final class ReplicaMoves {
 
@@ -51,21 +53,27 @@ public final class ReplicaMoves {
     private final boolean rebalancesLeaders;
     private final Map<String, InternalTopic> internalTopics = new TreeMap<>();
 
-    private final Set<TopicPartition> own = new HashSet<>();
+    private final Set<TopicPartition> automatic = new HashSet<>();
 
     private Map<Integer, BrokerImage> brokers = Map.of();
     private Map<String, Map<String, String>> settings = Map.of();
 
-    /** The index number of the next topic to plan. Coordinator topics come after all indexed ones. */
+    /**
+     * The position of the next topic to plan in the current pass over all topics: its number in the
+     * {@link ReplicaIndex}. The positions of the coordinator topics follow those of all other topics.
+     */
     private int next;
 
     /** The remaining planned moves of the current topic. */
     private @Nullable MoveQueue queue;
 
-    private boolean quiet = true;
-    private boolean resting;
+    private boolean nothingToMove = true;
+    private boolean idle;
 
-    /** True if a replica found no disk space in this pass; {@link #wasBlocked} covers the previous pass. */
+    /**
+     * True if a replica could not be moved for lack of disk space during the current pass over all topics.
+     * {@link #wasBlocked} is the same for the previous pass.
+     */
     private boolean blocked;
 
     private boolean wasBlocked;
@@ -87,9 +95,12 @@ public final class ReplicaMoves {
         config.internalTopics().forEach(it -> internalTopics.put(it.name(), it));
     }
 
-    /** Returns the partitions that this controller has begun to move by itself. */
-    public Set<TopicPartition> own() {
-        return own;
+    /**
+     * Returns the partitions whose reassignment this controller has started automatically, rather than at an operator's
+     * request.
+     */
+    public Set<TopicPartition> automatic() {
+        return automatic;
     }
 
     /** Returns true if replicas have to move and no node has space for them. */
@@ -116,7 +127,7 @@ public final class ReplicaMoves {
         if (placed.isEmpty()) {
             return;
         }
-        placed.forEach(own::remove);
+        placed.forEach(automatic::remove);
         ClusterImage image = draft.image();
         List<ConfigChanged> changes = new ArrayList<>();
         for (int node : image.brokers().keySet()) {
@@ -134,22 +145,26 @@ public final class ReplicaMoves {
     }
 
     /**
-     * Called before new partitions are placed. If few nodes stay, some replicas may land on leaving nodes and must move
+     * Called before new partitions are placed. If too few nodes are staying, some of the new replicas are placed on
+     * nodes that are leaving the cluster. This restarts the automatic moves, so that those replicas are moved off
      * again.
      */
     public void placing(ClusterImage image) {
         if (image.brokers().keySet().stream()
                 .anyMatch(node -> !ScalingNodes.isStaying(node, image) && !ScalingNodes.isStateless(node, image))) {
-            wake();
+            restartPass();
         }
     }
 
-    /** Starts a new pass over all topics, after a setting has changed or uncommitted decisions were discarded. */
-    public void wake() {
+    /**
+     * Makes the controller check all topics again for replicas to move. Called after a setting has changed, or after
+     * uncommitted decisions were discarded.
+     */
+    public void restartPass() {
         next = 0;
         queue = null;
-        quiet = true;
-        resting = false;
+        nothingToMove = true;
+        idle = false;
         blocked = false;
     }
 
@@ -163,9 +178,9 @@ public final class ReplicaMoves {
         if (image.brokers() != brokers || image.brokerConfigs() != settings) {
             brokers = image.brokers();
             settings = image.brokerConfigs();
-            wake();
+            restartPass();
         }
-        if (resting || ScalingNodes.arePaused(image) || loads.areAwaited(image)) {
+        if (idle || ScalingNodes.arePaused(image) || loads.areAwaited(image)) {
             return;
         }
         index.follow(image);
@@ -200,7 +215,7 @@ public final class ReplicaMoves {
         queue = planned;
         List<Reassignment> moves = planned.poll(topic, nodes);
         if (!moves.isEmpty()) {
-            moves.forEach(it -> own.add(it.partition()));
+            moves.forEach(it -> automatic.add(it.partition()));
             reassignments.alter(new AlterReassignments(moves, true), draft);
             index.follow(draft.image());
         }
@@ -223,11 +238,14 @@ public final class ReplicaMoves {
         }
         List<Move> moves = plan.moves();
         blocked |= plan.isBlocked();
-        quiet &= moves.isEmpty() && !plan.isMoving() && !plan.isBlocked();
+        nothingToMove &= moves.isEmpty() && !plan.isMoving() && !plan.isBlocked();
         return new MoveQueue(topic.id(), moves);
     }
 
-    /** Stores the topic's current replica count, so that it is restored once there are enough nodes. */
+    /**
+     * Stores the topic's current replication factor in its configuration before replicas are removed for lack of nodes.
+     * The controller restores it once there are enough nodes again.
+     */
     private static void remember(TopicImage topic, Draft draft) {
         int replicas = topic.partitions().stream()
                 .mapToInt(it -> it.replicas().size() - it.removingReplicas().size())
@@ -240,15 +258,15 @@ public final class ReplicaMoves {
     }
 
     private void endPass(ScalingNodes nodes, Draft draft) {
-        resting = quiet;
-        if (quiet) {
-            own.clear();
+        idle = nothingToMove;
+        if (nothingToMove) {
+            automatic.clear();
         }
         next = 0;
-        quiet = true;
+        nothingToMove = true;
         wasBlocked = blocked;
         blocked = false;
-        if (resting && !nodes.joining().isEmpty()) {
+        if (idle && !nodes.joining().isEmpty()) {
             draft.emitEach(nodes.joining().stream()
                     .map(node -> new ConfigChanged(ConfigTarget.broker(node), Map.of(), List.of(ScalingNodes.KEY)))
                     .toList());

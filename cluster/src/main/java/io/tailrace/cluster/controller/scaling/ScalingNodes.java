@@ -22,12 +22,15 @@ import org.apache.kafka.common.TopicPartition;
  * The nodes of a cluster as {@link ReplicaMoves} sees them: which may take replicas, which must lose theirs, and how
  * many each has.
  *
- * <p>The broker setting {@value #KEY} says how a node takes part in scaling. It is a setting rather than a new metadata
- * record type, so that earlier releases can still read the log.
+ * <p>The broker setting {@value #KEY} holds a node's scaling state: joining, leaving or lost. It is a setting rather
+ * than a new metadata record type, so that earlier releases can still read the log.
  */
 public final class ScalingNodes {
 
-    /** The broker setting with a node's scaling state. A node without it keeps its replicas. */
+    /**
+     * The broker setting that holds a node's scaling state: joining, leaving or lost. It is unset for a node that
+     * simply keeps its replicas.
+     */
     public static final String KEY = "node.scaling";
 
     /** The setting of a node, or of all nodes: how fast a node copies replicas that move to it, in bytes per second; 0 for no limit. */
@@ -39,13 +42,22 @@ public final class ScalingNodes {
     /** The node is about to be removed and loses all its replicas. */
     public static final String LEAVING = "leaving";
 
-    /** The node has been away for too long; other nodes replace its replicas. */
+    /**
+     * The scaling state of a node that has been down for longer than {@code node.replacement.ms}. Its replicas are
+     * moved to other nodes.
+     */
     static final String LOST = "lost";
 
-    /** Set for a node that keeps no replicas and may disappear at any time. The controller sets it when such a node registers. */
+    /**
+     * The broker setting that marks a stateless node, which holds no replicas and may disappear at any time. The
+     * controller sets it when such a node registers.
+     */
     public static final String STATELESS = "node.stateless";
 
-    /** The feature that a stateless node registers with level 0. Other nodes omit it. */
+    /**
+     * The name of a pseudo-feature by which a node without storage identifies itself: it registers with level 0 of this
+     * feature. Nodes with storage omit it.
+     */
     public static final String STORAGE = "node.storage";
 
     /** The cluster-wide value that pauses all automatic moves. */
@@ -62,8 +74,8 @@ public final class ScalingNodes {
     private final Map<Integer, Integer> replicas = new HashMap<>();
 
     /**
-     * By node, computed on demand: the number of copies that it may still start. {@link #roomBytes} has the space for
-     * them.
+     * By node, the number of further replicas that it may start to copy now; computed on demand. {@link #roomBytes}
+     * holds the disk space that is left for them.
      */
     private final Map<Integer, Integer> room = new HashMap<>();
 
@@ -72,7 +84,7 @@ public final class ScalingNodes {
     private final ReplicaIndex index;
     private final NodeLoads loads;
 
-    /** @param stopping nodes that receive nothing, since they are about to stop */
+    /** @param stopping the nodes that are about to shut down, and so must not receive replicas */
     ScalingNodes(ClusterImage image, ReplicaIndex index, NodeLoads loads, Set<Integer> stopping) {
         this.image = image;
         this.index = index;
@@ -222,8 +234,10 @@ public final class ScalingNodes {
     }
 
     /**
-     * Picks a node for one more replica, other than those in {@code beside}. Prefers an unused rack, then the lowest
-     * load.
+     * Picks the node that should receive a new replica of a partition, or returns empty if no node has space for it.
+     * Prefers a rack that the partition does not use yet, and then the lowest load.
+     *
+     * @param beside the nodes of the partition's other replicas, which are excluded
      */
     OptionalInt taker(List<Integer> beside, long bytes, Comparator<Integer> byLoad) {
         Set<String> used = racks(beside);
@@ -240,7 +254,10 @@ public final class ScalingNodes {
         return some.stream().map(this::rack).collect(Collectors.toSet());
     }
 
-    /** Counts a planned move; {@code from} is {@code PartitionImage#NO_LEADER} for a replica that is added. */
+    /**
+     * Updates the nodes' replica counts and free space for a planned move. {@code from} is -1 if the replica is added
+     * rather than moved.
+     */
     void planned(TopicImage topic, int partition, int from, int to) {
         long free = roomBytes(to);
         roomBytes.put(to, free == Long.MAX_VALUE ? free : free - bytes(topic, partition));
@@ -248,7 +265,10 @@ public final class ScalingNodes {
         replicas.merge(to, 1, Integer::sum);
     }
 
-    /** Notes that the nodes begin to copy a partition. Returns false, and notes nothing, if a disk no longer has the space. */
+    /**
+     * Records that these nodes start to copy a partition. Returns false, and records nothing, if one of them no longer
+     * has the disk space.
+     */
     boolean beginCopies(TopicImage topic, int partition, List<Integer> nodes) {
         long bytes = bytes(topic, partition);
         if (bytes > 0 && nodes.stream().anyMatch(node -> loads.room(node, image) < bytes)) {

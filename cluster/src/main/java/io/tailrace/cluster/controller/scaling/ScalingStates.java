@@ -57,8 +57,11 @@ public final class ScalingStates {
     }
 
     /**
-     * @param isNew whether the cluster did not know the node
-     * @param isStateless whether it keeps no replicas
+     * Updates the scaling state of a node that has registered. A new node is marked as joining, so that it receives a
+     * share of the replicas.
+     *
+     * @param isNew true if the node was not registered before
+     * @param isStateless true if the node runs without storage, and so holds no replicas
      */
     public void registered(int node, boolean isNew, boolean isStateless, Draft draft) {
         ClusterImage image = draft.image();

@@ -10,19 +10,22 @@ import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
-/** Finds copies that do not catch up: producers write faster than the node copies. */
+/** Detects replica moves that cannot finish, because producers write faster than the new replica copies. */
 public final class SlowCopies {
 
-    /** A copy counts as slow if its lag has not shrunk for this long. */
+    /** A replica that is being moved is reported as too slow if its lag has not shrunk for this long. */
     static final long STALL_TIMEOUT_MS = 120_000;
 
-    /** The smallest lag of a copy so far, and when it was reached. */
-    private record Distance(long bytes, long sinceMs) {}
+    /** The smallest lag in bytes that a moving replica has had so far, and the time at which it reached that lag. */
+    private record Lag(long bytes, long sinceMs) {}
 
     private final NodeLoads loads;
 
-    /** The lag of each copy, by node and then by topic id and partition. */
-    private final Map<Integer, Map<Map.Entry<Uuid, Integer>, Distance>> distances = new HashMap<>();
+    /**
+     * The smallest lag so far of each replica that is being moved, by destination node and then by topic id and
+     * partition.
+     */
+    private final Map<Integer, Map<Map.Entry<Uuid, Integer>, Lag>> lags = new HashMap<>();
 
     private final Map<Integer, List<TopicPartition>> slow = new HashMap<>();
 
@@ -31,29 +34,32 @@ public final class SlowCopies {
     }
 
     public void forget(int node) {
-        distances.remove(node);
+        lags.remove(node);
         slow.remove(node);
     }
 
-    /** Returns the number of slow copies on all nodes. */
+    /** Returns the number of replica moves, on all nodes, that copy more slowly than producers write. */
     public int count() {
         return slow.values().stream().mapToInt(List::size).sum();
     }
 
-    /** Returns the slow copies of a node that has reported its load. */
+    /**
+     * Updates the lag of the replicas that are moving to a node from its report. Returns the partitions whose copy is
+     * not catching up with the producers.
+     */
     public List<TopicPartition> of(int node, NodeLoad load, ClusterImage image, long nowMs) {
         if (load.copying().isEmpty()) {
             forget(node);
             return List.of();
         }
-        Map<Map.Entry<Uuid, Integer>, Distance> before = distances.getOrDefault(node, Map.of());
-        Map<Map.Entry<Uuid, Integer>, Distance> after = new HashMap<>();
+        Map<Map.Entry<Uuid, Integer>, Lag> before = lags.getOrDefault(node, Map.of());
+        Map<Map.Entry<Uuid, Integer>, Lag> after = new HashMap<>();
         List<TopicPartition> found = new ArrayList<>();
         for (NodeLoad.Replica copy : load.copying()) {
             Map.Entry<Uuid, Integer> key = Map.entry(copy.topicId(), copy.partition());
             long missing = loads.bytes(copy.topicId(), copy.partition()) - copy.bytes();
-            Distance last = before.get(key);
-            Distance now = last == null || missing < last.bytes() ? new Distance(missing, nowMs) : last;
+            Lag last = before.get(key);
+            Lag now = last == null || missing < last.bytes() ? new Lag(missing, nowMs) : last;
             after.put(key, now);
             if (nowMs - now.sinceMs() >= STALL_TIMEOUT_MS
                     && loads.bytesInPerSecond(copy.topicId(), copy.partition()) > 0) {
@@ -61,7 +67,7 @@ public final class SlowCopies {
                         .ifPresent(topic -> found.add(new TopicPartition(topic.name(), copy.partition())));
             }
         }
-        distances.put(node, after);
+        lags.put(node, after);
         slow.put(node, found);
         return found;
     }

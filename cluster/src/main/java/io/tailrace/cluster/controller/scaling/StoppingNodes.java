@@ -41,7 +41,10 @@ import org.apache.kafka.common.TopicPartition;
  */
 public final class StoppingNodes {
 
-    /** The delay before partitions are copied, so that an ordinary restart moves no data. */
+    /**
+     * How long a node's shutdown must have been blocked before the partitions that depend on it are copied to other
+     * nodes. The delay ensures that an ordinary rolling restart moves no data.
+     */
     public static final long COPY_AFTER_MS = 5_000;
 
     private final long maxWaitMs;
@@ -96,8 +99,9 @@ public final class StoppingNodes {
     }
 
     /**
-     * Returns true if a node that asks to stop must wait. After a delay, starts copying the partitions that depend on
-     * it.
+     * Returns true if a node's controlled shutdown must wait, because a partition would fall below
+     * {@code min.insync.replicas} or the metadata quorum would lose its majority. After a delay, this also starts to
+     * copy those partitions to other nodes.
      */
     public boolean hasToWait(int node, long nowMs, Draft draft) {
         long waitedMs = nowMs - sinceMs.computeIfAbsent(node, first -> nowMs);
@@ -139,7 +143,8 @@ public final class StoppingNodes {
         if (!copies.isEmpty()) {
             reassignments.alter(new AlterReassignments(copies, true), draft);
             index.follow(draft.image());
-            // The replaced nodes receive their share again when they return.
+            // Mark the offline nodes that lose replicas here as joining, so that they get their share of replicas back
+            // when they return.
             draft.emitEach(replaced.stream()
                     .filter(it -> draft.image().brokers().containsKey(it)
                             && ScalingNodes.state(it, draft.image()).isEmpty())
@@ -150,9 +155,9 @@ public final class StoppingNodes {
     }
 
     /**
-     * Returns the partition's new replica list, with an active node in place of one that is down. Returns empty if no
-     * node can stand in, if that node is already copying its maximum, or if a running move will bring another replica
-     * into sync.
+     * Returns a new replica list for the partition, in which an active node replaces one that is down. Returns empty if
+     * there is no suitable node, if that node already copies the maximum number of replicas, or if a running
+     * reassignment will add an in-sync replica anyway.
      */
     private static Optional<List<Integer>> standIn(TopicImage topic, PartitionImage partition, ScalingNodes nodes) {
         List<Integer> target = ReassignmentChanges.target(partition);

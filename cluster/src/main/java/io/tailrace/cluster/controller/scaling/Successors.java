@@ -10,10 +10,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Chooses the next node for each replica of a topic that is on a leaving or lost node.
+ * Chooses a destination node for each replica of a topic that is on a leaving or lost node.
  *
- * <p>Only some of these replicas move at a time, but all are planned together. Otherwise the last ones could find the emptiest node
- * among the replicas of their own partition, and the nodes would stay unequal.
+ * <p>Only some of these replicas move at a time, but all are planned together. If they were planned one by one, the
+ * emptiest node might already hold the partitions that come last, and the nodes would stay unbalanced.
  */
 final class Successors {
 
@@ -24,14 +24,17 @@ final class Successors {
     private final ScalingNodes nodes;
     private final Map<Replica, Integer> chosen = new HashMap<>();
 
-    /** The replicas of the affected partitions, and of the topic on each node, after all moves. */
+    /**
+     * The planned replica list of each affected partition. {@code counts} has the planned number of the topic's
+     * replicas on each node.
+     */
     private final Map<Integer, List<Integer>> placed = new HashMap<>();
 
     private final Map<Integer, Integer> counts;
 
     /**
-     * @param targets by partition: its replicas when the running moves have ended
-     * @param counts by node: how many of these it has
+     * @param targets the replicas of each partition once the running reassignments have ended
+     * @param counts the number of those replicas on each node
      */
     Successors(TopicImage topic, ScalingNodes nodes, List<List<Integer>> targets, Map<Integer, Integer> counts) {
         this.topic = topic;

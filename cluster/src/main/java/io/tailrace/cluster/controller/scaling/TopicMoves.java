@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Plans where the replicas of one topic go while nodes join and leave.
  *
- * <p>It moves only the replicas on leaving nodes, and the share of each joining node. Afterwards the nodes differ by at
- * most one replica of the topic and one preferred leader, as far as the remaining replicas allow. A move never reduces
- * the number of racks. A partition without a leader does not move; nor does a replica that fits on no disk, or that
- * only a restarting node can take. A running reassignment is changed only if its target includes a leaving or lost
- * node, because it might never end.
+ * <p>It moves only the replicas on leaving or lost nodes, and as many others as joining nodes need for an equal share.
+ * Afterwards the nodes differ by at most one replica of the topic and one preferred leader, as far as the remaining
+ * replicas allow. A move never reduces the number of racks that a partition spans. A partition without a leader does
+ * not move; nor does a replica that fits on no disk, or that only a restarting node can take. A running reassignment is
+ * changed only if its target includes a leaving or lost node, because it might never end.
  */
 final class TopicMoves {
 
@@ -52,12 +52,18 @@ final class TopicMoves {
     /** By partition: its replicas once this plan is carried out, the preferred leader first. */
     private final List<List<Integer>> targets = new ArrayList<>();
 
-    /** By node: replicas of this topic, and partitions that prefer the node as leader. */
+    /**
+     * The planned number of this topic's replicas on each node. {@code preferred} has the number of partitions of which
+     * each node is the preferred leader.
+     */
     private final Map<Integer, Integer> replicas = new HashMap<>();
 
     private final Map<Integer, Integer> preferred = new HashMap<>();
 
-    /** Created lazily, for the first replica that must leave its node. */
+    /**
+     * The destination nodes for this topic's replicas on leaving or lost nodes. Computed when the first such replica is
+     * found.
+     */
     private @Nullable Successors successors;
 
     private boolean blocked;
@@ -102,9 +108,10 @@ final class TopicMoves {
     }
 
     /**
-     * Takes replicas from nodes that leave or are lost, and brings each partition to the wanted number.
+     * Plans to move the replicas off leaving and lost nodes, and to bring each partition to the wanted replication
+     * factor.
      *
-     * @param min replicas that each partition should have, as far as there are nodes; 0 for as many as it has
+     * @param min the number of replicas that each partition should have, as far as there are nodes; 0 to add none
      * @param max replicas above this number are removed
      */
     void replace(int min, int max) {
@@ -174,7 +181,10 @@ final class TopicMoves {
         return counts.getMax() - counts.getMin() >= 2;
     }
 
-    /** Evens out the preferred leaders with chains of changes through intermediate nodes. */
+    /**
+     * Evens out the number of partitions of which each node is the preferred leader. If the busiest node cannot hand a
+     * partition directly to the least busy one, it uses a chain of handovers through other nodes.
+     */
     private void levelLeaders() {
         Levelling<Integer> levelling = new Levelling<>(
                 this::preferred,
@@ -275,7 +285,8 @@ final class TopicMoves {
                 fuller.add(load);
             }
         }
-        // Pick the fullest node each time instead of sorting, because it nearly always has a replica to give.
+        // Look for the fullest node in each iteration instead of sorting the list, because the first node nearly always
+        // has a replica that can move.
         while (!fuller.isEmpty()) {
             Load fullest = Collections.max(fuller);
             int giver = fullest.node();

@@ -12,29 +12,34 @@ import java.util.OptionalInt;
 import java.util.Set;
 
 /**
- * The next change of the metadata log's voters: one node gives up its vote, and usually another gets it.
+ * The next automatic change of the metadata quorum: one voter becomes an observer, and usually an observer becomes a
+ * voter in its place.
  *
- * <p>Nodes that leave or are lost hand their votes to nodes that stay. A node that joins takes the vote of one with a
- * higher id: container platforms remove the highest ones first. A node that stops hands over its vote if the log would
- * have no majority without it. Votes that an operator gave stay where they are otherwise.
+ * <p>Voters that leave the cluster or are lost are replaced by nodes that stay. A joining node replaces a voter with a
+ * higher id, because container platforms remove the highest ids first when they scale down. A voter that shuts down is
+ * replaced if the quorum would have no majority without it. Otherwise the voters that an operator has chosen are left
+ * alone.
  *
- * @param to the node that gets a vote; empty if only {@code from} loses its own
+ * @param to the node that becomes a voter; empty if there is no replacement
+ * @param from the voter that becomes an observer
  */
 public record VoteMove(OptionalInt to, int from) {
 
-    /** A node gets no vote if the leader has not heard from it for this long. */
-    private static final long SILENCE_MS = 5_000;
+    /** An observer is not promoted to a voter if the leader has not heard from it for this long. */
+    private static final long MAX_SILENCE_MS = 5_000;
 
     /**
-     * @param newcomers nodes that have joined since this node leads the log
-     * @param stopping nodes that wait until they may stop
+     * Returns the next change of the metadata quorum's voters, or empty if none is needed.
+     *
+     * @param newcomers the nodes that have joined the cluster since this node became the leader of the metadata log
+     * @param stopping the nodes that are waiting for permission to shut down
      * @param maxVoters the target number of voters
      */
     public static Optional<VoteMove> next(
             QuorumView quorum, ClusterImage image, Set<Integer> newcomers, Set<Integer> stopping, int maxVoters) {
         List<Integer> voters = quorum.voters().stream().map(Member::nodeId).toList();
         List<Integer> candidates = quorum.observers().stream()
-                .filter(it -> it.silentMs() >= 0 && it.silentMs() < SILENCE_MS)
+                .filter(it -> it.silentMs() >= 0 && it.silentMs() < MAX_SILENCE_MS)
                 .map(Member::nodeId)
                 .filter(it -> BrokerChanges.isActive(it, image)
                         && ScalingNodes.isStaying(it, image)

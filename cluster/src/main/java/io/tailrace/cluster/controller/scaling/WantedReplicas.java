@@ -51,7 +51,10 @@ public record WantedReplicas(int min, int max) {
         return VALUE.matcher(value.strip()).matches();
     }
 
-    /** Returns the settings of a topic that the controller has set. Users can neither see nor remove them. */
+    /**
+     * Returns the topic's {@code replication.factor} setting if the controller has set it (a value that starts with
+     * {@code auto}), and otherwise an empty map. Users can neither see nor remove such a value.
+     */
     public static Map<String, String> ofController(Map<String, String> configs) {
         String value = configs.getOrDefault(KEY, "").strip();
         return value.startsWith(AUTO) ? Map.of(KEY, value) : Map.of();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The part of the controller that moves replicas, leaders and votes when nodes join or leave. Start reading at
- * {@link io.tailrace.cluster.controller.scaling.ReplicaMoves}.
+ * The part of the controller that moves replicas, partition leaders and metadata quorum voters when nodes join or
+ * leave. Start reading at {@link io.tailrace.cluster.controller.scaling.ReplicaMoves}.
  */
 @NullMarked
 package io.tailrace.cluster.controller.scaling;

@@ -8,8 +8,8 @@ import java.util.List;
  * Encodes a partition for {@link MetadataRecordCodec} (the {@code partition} rule of its grammar). Fields that still
  * have the values of a new partition take no bytes.
  *
- * <p>All flags are in use, so another field needs a new record version. Releases that do not know late replicas stop
- * reading the log at the flag for them.
+ * <p>All flags are in use, so another field needs a new record version. A release that predates the {@code LATE} flag
+ * cannot read a record that has it set.
  */
 final class PartitionCodec {
 

@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Encodes remote logs and their spans for {@link MetadataRecordCodec} (the {@code remote log} and {@code spans} rules
- * of its grammar). Objects in the store use the same encoding for spans.
+ * Encodes the tiered storage metadata of a partition for {@link MetadataRecordCodec} (the {@code remote log} and
+ * {@code spans} rules of its grammar). The indexes of uploaded objects use the same encoding for their lists of spans.
  */
 public final class RemoteLogCodec {
     private RemoteLogCodec() {}

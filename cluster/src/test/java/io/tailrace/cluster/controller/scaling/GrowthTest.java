@@ -22,7 +22,7 @@ import io.tailrace.cluster.metadata.ControllerRequest.IsrMember;
 import io.tailrace.cluster.metadata.ControllerRequest.NewTopic;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
-import io.tailrace.cluster.replication.LeaderNews;
+import io.tailrace.cluster.replication.LeaderChanges;
 import io.tailrace.cluster.replication.LocalLogs;
 import io.tailrace.cluster.replication.ReplicaRoles;
 import io.tailrace.cluster.replication.RoleEffect;
@@ -107,7 +107,7 @@ class GrowthTest {
 
         private final Map<TopicPartition, Uuid> stored = new HashMap<>();
         private final MachineRunner<RoleEvent, RoleEffect> roles;
-        private final LeaderNews news = new LeaderNews(2);
+        private final LeaderChanges news = new LeaderChanges(2);
 
         Node(ControllerHarness cluster) {
             Uuid start = cluster.broker(2).incarnationId();

@@ -511,7 +511,7 @@ class ManyNodesTest {
         harness.place(2, 2, 3, 1);
         fence(3);
         beat(2, true);
-        harness.nowMs += ControllerConfig.Scaling.USUAL_SHUTDOWN_WAIT_MS;
+        harness.nowMs += ControllerConfig.Scaling.DEFAULT_SHUTDOWN_WAIT_MS;
         beat(2, true);
         assertThat(harness.broker(2).leaving()).isTrue();
     }

@@ -301,7 +301,7 @@ class ReplicaMovesTest {
         cluster.ledBy(2).stream()
                 .filter(it -> it != moved)
                 .forEach(it -> cluster.bytesInPerSecond.put(new TopicPartition("a", it), 9_000_000L));
-        cluster.pass(HotLeaders.REST_MS / 2);
+        cluster.pass(HotLeaders.COOLDOWN_MS / 2);
         assertThat(cluster.leader(moved)).isEqualTo(2);
     }
 
@@ -332,7 +332,7 @@ class ReplicaMovesTest {
         Set<Integer> running = new HashSet<>(Set.of(4, 5, 6));
         long begin = cluster.harness.nowMs;
         while (!running.isEmpty()) {
-            assertThat(cluster.harness.nowMs - begin).isLessThan(Scaling.USUAL_SHUTDOWN_WAIT_MS);
+            assertThat(cluster.harness.nowMs - begin).isLessThan(Scaling.DEFAULT_SHUTDOWN_WAIT_MS);
             cluster.harness.nowMs += 500;
             for (int node : List.of(1, 2, 3, 4, 5, 6)) {
                 boolean stops = running.contains(node);

@@ -75,7 +75,7 @@ final class ScaledCluster {
 
     final Map<TopicPartition, Long> bytesInPerSecond = new HashMap<>();
 
-    private long looks;
+    private long measurements;
 
     /** The last answer to the heartbeat of each node. */
     final Map<Integer, HeartbeatTaken> answers = new HashMap<>();
@@ -200,7 +200,7 @@ final class ScaledCluster {
             }
         }
         long used = usedBytes(node);
-        return new NodeLoad(++looks, used, disk - used, true, true, led, copying);
+        return new NodeLoad(++measurements, used, disk - used, true, true, led, copying);
     }
 
     /** A replica that has caught up keeps its data when it is out of sync again. */

@@ -145,7 +145,7 @@ final class ExtentCopier {
 
     private Reached copyNext(Wanted range, Reached before, long timeMs) throws IOException {
         long from = end(range, before);
-        int maxBytes = from < range.to() ? READ_BYTES : Read.Part.HELD_BACK;
+        int maxBytes = from < range.to() ? READ_BYTES : Read.Part.THROTTLED;
         LeaderLogs.Fetched read =
                 logs.read(new Read.Part(range.partition(), from, maxBytes, range.leaderEpoch(), before.lastEpoch()));
         if (read.error() != Errors.NONE || from >= range.to()) {

@@ -202,7 +202,7 @@ final class ModelLogs implements LeaderLogs {
         }
         ByteBuffer batches = ByteBuffer.allocate(1_000);
         log.from(part.fetchOffset())
-                .limit(part.isHeldBack() ? 0 : 1 + random.nextInt(10))
+                .limit(part.isThrottled() ? 0 : 1 + random.nextInt(10))
                 .forEach(it -> batches.put(batch(it)));
         return new Fetched(Errors.NONE, batches.flip(), log.history.size());
     }

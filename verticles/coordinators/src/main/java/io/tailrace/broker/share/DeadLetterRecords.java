@@ -4,7 +4,7 @@ package io.tailrace.broker.share;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tailrace.cluster.bus.Read;
-import io.tailrace.cluster.share.GivenUp;
+import io.tailrace.cluster.share.DeadLetterRange;
 import io.tailrace.cluster.share.ShareKey;
 import io.tailrace.log.append.DecompressionLimits;
 import io.tailrace.protocol.record.RecordBatchView;
@@ -51,7 +51,7 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
      * @param due the offset ranges that need a dead letter, in order
      * @param maxLetters the maximum number of letters to return
      */
-    Letters letters(Read.Result found, List<GivenUp> due, int maxLetters) {
+    Letters letters(Read.Result found, List<DeadLetterRange> due, int maxLetters) {
         List<SimpleRecord> letters = new ArrayList<>();
         long bytes = 0;
         long upTo = -1;
@@ -64,7 +64,7 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
                 try (CloseableIterator<Record> records = DecompressionLimits.DEFAULT.records(batch)) {
                     while (records.hasNext()) {
                         Record record = records.next();
-                        for (GivenUp range : due) {
+                        for (DeadLetterRange range : due) {
                             if (range.first() <= record.offset() && record.offset() <= range.last()) {
                                 letters.add(letter(record, range.deliveries()));
                                 bytes += record.sizeInBytes();
@@ -78,7 +78,7 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
                 } catch (KafkaException unreadable) {
                     // The batch is malformed or too large to read. Its records still get dead letters, with only the
                     // headers that name their origin.
-                    for (GivenUp range : due) {
+                    for (DeadLetterRange range : due) {
                         long first = Math.max(range.first(), Math.max(upTo + 1, batch.baseOffset()));
                         for (long offset = first; offset <= Math.min(range.last(), batch.lastOffset()); offset++) {
                             letters.add(new SimpleRecord(

@@ -11,7 +11,7 @@ import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.config.GroupConfigs;
 import io.tailrace.cluster.metadata.TopicImage;
-import io.tailrace.cluster.share.GivenUp;
+import io.tailrace.cluster.share.DeadLetterRange;
 import io.tailrace.cluster.share.SavedShare;
 import io.tailrace.cluster.share.ShareKey;
 import io.tailrace.cluster.share.SharePartition;
@@ -49,7 +49,7 @@ final class DeadLetters {
     private static final long NO_PRODUCER_ID = -1;
 
     /** A batch in flight. Retries send it unchanged. */
-    private record Batch(PartitionKey to, List<SimpleRecord> letters, List<GivenUp> due, long upTo) {}
+    private record Batch(PartitionKey to, List<SimpleRecord> letters, List<DeadLetterRange> due, long upTo) {}
 
     private final ShareServices services;
     private final ShareKey key;
@@ -111,7 +111,7 @@ final class DeadLetters {
         if (busy || ended) {
             return;
         }
-        List<GivenUp> due = share.givenUp(written);
+        List<DeadLetterRange> due = share.givenUp(written);
         if (due.isEmpty()) {
             mayHaveLetters = false;
         } else {
@@ -125,10 +125,10 @@ final class DeadLetters {
         ended = true;
     }
 
-    private void writeLetters(List<GivenUp> due) {
+    private void writeLetters(List<DeadLetterRange> due) {
         if (services.deadLetterTopic(key.groupId()).isEmpty()) {
             // The group no longer has a dead letter topic, so finish these records without writing them.
-            due.forEach(range -> share.setAside(range.first(), range.last()));
+            due.forEach(range -> share.finishArchiving(range.first(), range.last()));
             done();
             return;
         }
@@ -153,7 +153,7 @@ final class DeadLetters {
         proceed();
     }
 
-    private void retry(List<GivenUp> due, Throwable cause) {
+    private void retry(List<DeadLetterRange> due, Throwable cause) {
         long pauseMs = BACKOFF.delayMs(failures);
         if (failures++ % 10 == 0) {
             LOG.warn(
@@ -170,15 +170,15 @@ final class DeadLetters {
     }
 
     /** Searches the dead letter topic, and marks the pending records that are already there as written. */
-    private Future<Void> skipExistingLetters(TopicImage to, List<GivenUp> due) {
+    private Future<Void> skipExistingLetters(TopicImage to, List<DeadLetterRange> due) {
         return new DeadLetterSearch(
                         services.context(), services.deadLetters().log(), leadership, topic.partition(to), records())
                 .find()
                 .map(offsets -> {
-                    for (GivenUp range : due) {
+                    for (DeadLetterRange range : due) {
                         for (long offset = range.first(); offset <= range.last(); offset++) {
                             if (offsets.contains(String.valueOf(offset))) {
-                                share.setAside(offset, offset);
+                                share.finishArchiving(offset, offset);
                             }
                         }
                     }
@@ -195,7 +195,7 @@ final class DeadLetters {
                 services.limits(key.groupId()).deliveries());
     }
 
-    private Future<Void> round(TopicImage to, List<GivenUp> due) {
+    private Future<Void> round(TopicImage to, List<DeadLetterRange> due) {
         Batch open = batch;
         if (open != null && open.to.equals(topic.partition(to))) {
             return write(open);
@@ -228,7 +228,7 @@ final class DeadLetters {
                         Batch next = new Batch(topic.partition(to), letters.records(), due, letters.upTo());
                         if (next.letters.isEmpty()) {
                             // Compaction has removed the records.
-                            setAside(next);
+                            finishArchiving(next);
                             return Future.succeededFuture();
                         }
                         batch = next;
@@ -264,7 +264,7 @@ final class DeadLetters {
                 sequence += open.letters.size();
                 maxLetters = MAX_LETTERS;
                 batch = null;
-                setAside(open);
+                finishArchiving(open);
                 return Future.succeededFuture();
             }
             case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE -> {
@@ -285,10 +285,10 @@ final class DeadLetters {
      * Marks the records of a written batch as dead-lettered. It marks only the batch's own ranges, because offsets
      * between them may have been given up since.
      */
-    private void setAside(Batch done) {
-        for (GivenUp range : done.due) {
+    private void finishArchiving(Batch done) {
+        for (DeadLetterRange range : done.due) {
             if (range.first() <= done.upTo) {
-                share.setAside(range.first(), Math.min(range.last(), done.upTo));
+                share.finishArchiving(range.first(), Math.min(range.last(), done.upTo));
             }
         }
     }

@@ -331,7 +331,7 @@ final class SharePartitionHost {
                         ? result.lastStableOffset()
                         : result.highWatermark();
                 // Skip the offsets up to the end, because compaction has removed their records.
-                share.nothingBetween(from, end - 1);
+                share.archiveGap(from, end - 1);
                 seenTo = Math.max(from, end);
                 watch();
             }

@@ -79,7 +79,7 @@ public final class SharePartitionsVerticle extends VerticleBase {
     private void take(Call<ShareCall<?>> call) {
         switch (call.request()) {
             case ShareCall.Fetch fetch -> fetch(call, fetch);
-            case ShareCall.Acknowledge said -> acknowledge(call, said);
+            case ShareCall.Acknowledge request -> acknowledge(call, request);
             case ShareCall.EndWaiting end -> {
                 endFetches(end);
                 replies.reply(call, new ShareCall.Done());
@@ -144,23 +144,24 @@ public final class SharePartitionsVerticle extends VerticleBase {
         }
     }
 
-    private void acknowledge(Call<?> call, ShareCall.Acknowledge said) {
-        Errors[] errors = new Errors[said.said().size()];
+    private void acknowledge(Call<?> call, ShareCall.Acknowledge request) {
+        Errors[] errors = new Errors[request.partitions().size()];
         int[] missing = {errors.length};
-        int lockMs = services.limits(said.groupId()).lockMs();
+        int lockMs = services.limits(request.groupId()).lockMs();
         if (errors.length == 0) {
             replies.reply(call, new ShareCall.Acknowledged(lockMs, List.of()));
         }
         for (int i = 0; i < errors.length; i++) {
             int index = i;
-            ShareCall.Said each = said.said().get(i);
-            share(said.groupId(), each.partition()).acknowledge(said.memberId(), each.acknowledgements(), error -> {
-                errors[index] = error;
-                missing[0]--;
-                if (missing[0] == 0) {
-                    replies.reply(call, new ShareCall.Acknowledged(lockMs, Arrays.asList(errors)));
-                }
-            });
+            ShareCall.PartitionAcks each = request.partitions().get(i);
+            share(request.groupId(), each.partition())
+                    .acknowledge(request.memberId(), each.acknowledgements(), error -> {
+                        errors[index] = error;
+                        missing[0]--;
+                        if (missing[0] == 0) {
+                            replies.reply(call, new ShareCall.Acknowledged(lockMs, Arrays.asList(errors)));
+                        }
+                    });
         }
     }
 

@@ -6,8 +6,8 @@ import io.tailrace.cluster.transaction.Transaction;
 import io.tailrace.cluster.transaction.TransactionAnswer;
 import io.tailrace.cluster.transaction.TransactionMachine.Decided;
 import io.tailrace.cluster.transaction.TransactionRequest;
+import io.tailrace.cluster.transaction.TransactionRequest.MarkersWritten;
 import io.tailrace.cluster.transaction.TransactionRequest.TakeEnding;
-import io.tailrace.cluster.transaction.TransactionRequest.Told;
 import io.vertx.core.Vertx;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -95,10 +95,11 @@ final class Endings {
             drop(term, transaction);
             return;
         }
-        Told told = new Told(transaction.transactionalId(), transaction.producerId(), transaction.producerEpoch());
+        MarkersWritten written = new MarkersWritten(
+                transaction.transactionalId(), transaction.producerId(), transaction.producerEpoch());
         term.coordinator()
                 .request(
-                        told,
+                        written,
                         new HostedCoordinator.Callbacks<>(
                                 answer -> {
                                     Errors error = ((TransactionAnswer.Done) answer).error();

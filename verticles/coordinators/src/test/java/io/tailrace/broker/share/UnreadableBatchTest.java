@@ -4,7 +4,7 @@ package io.tailrace.broker.share;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.bus.Read;
-import io.tailrace.cluster.share.GivenUp;
+import io.tailrace.cluster.share.DeadLetterRange;
 import io.tailrace.cluster.share.RecordKeys;
 import io.tailrace.cluster.share.ShareKey;
 import io.tailrace.log.LogRead;
@@ -33,7 +33,7 @@ final class UnreadableBatchTest {
 
     @Test
     void itsDeadLettersOnlyNameTheOrigin() {
-        DeadLetterRecords.Letters created = letters.letters(read(batch()), List.of(new GivenUp(1, 7, 5)), 100);
+        DeadLetterRecords.Letters created = letters.letters(read(batch()), List.of(new DeadLetterRange(1, 7, 5)), 100);
 
         assertThat(created.upTo()).isEqualTo(2);
         assertThat(created.records()).allMatch(letter -> letter.value() == null);

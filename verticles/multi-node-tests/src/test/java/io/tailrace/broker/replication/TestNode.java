@@ -118,9 +118,9 @@ final class TestNode implements AutoCloseable {
         join(wire, 100 << 20);
     }
 
-    /** @param mendingBytesPerSecond how fast logs that were rotten are copied anew */
-    void join(TestWire wire, long mendingBytesPerSecond) {
-        join(wire.of(id, vertx), mendingBytesPerSecond);
+    /** @param recopyBytesPerSecond how fast logs that were rotten are copied anew */
+    void join(TestWire wire, long recopyBytesPerSecond) {
+        join(wire.of(id, vertx), recopyBytesPerSecond);
     }
 
     /** Registers the node, and begins to copy by sockets. */
@@ -132,16 +132,16 @@ final class TestNode implements AutoCloseable {
         join(new LinkReplicaTransport(vertx, nodes), 100 << 20);
     }
 
-    private void join(ReplicaTransport transport, long mendingBytesPerSecond) {
-        ReplicaPorts copying = register(transport, mendingBytesPerSecond);
+    private void join(ReplicaTransport transport, long recopyBytesPerSecond) {
+        ReplicaPorts copying = register(transport, recopyBytesPerSecond);
         deployed.add(await(vertx.deployVerticle(new ReplicaServerVerticle(copying), ReplicaServerVerticle.options())));
         deployed.add(await(vertx.deployVerticle(new ReplicaFetcherVerticle(copying))));
     }
 
     /** Registers the node, without copying. */
-    ReplicaPorts register(ReplicaTransport transport, long mendingBytesPerSecond) {
+    ReplicaPorts register(ReplicaTransport transport, long recopyBytesPerSecond) {
         controller.join(id, incarnation);
-        return new ReplicaPorts(id, incarnation, bus, controller, transport, replicaLagMaxMs, mendingBytesPerSecond);
+        return new ReplicaPorts(id, incarnation, bus, controller, transport, replicaLagMaxMs, recopyBytesPerSecond);
     }
 
     Vertx vertx() {

@@ -2,7 +2,7 @@
 package io.tailrace.broker.log;
 
 import io.tailrace.cluster.bus.FindCleanable;
-import io.tailrace.cluster.bus.TakeInCleaned;
+import io.tailrace.cluster.bus.SwapInCleaned;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.disk.StorageException;
 import java.util.Optional;
@@ -62,10 +62,10 @@ final class Cleanables {
         }
     }
 
-    TakeInCleaned.Reply takeIn(TakeInCleaned request) {
+    SwapInCleaned.Reply takeIn(SwapInCleaned request) {
         HostedPartition partition = partitions.hosted(request.partition());
         if (partition == null) {
-            return new TakeInCleaned.Reply(false);
+            return new SwapInCleaned.Reply(false);
         }
         PartitionLog log = partition.log();
         try {
@@ -73,14 +73,14 @@ final class Cleanables {
             if (taken && request.cleanedTo().isPresent()) {
                 log.cleanedTo(request.claim(), request.cleanedTo().getAsLong());
             }
-            return new TakeInCleaned.Reply(taken);
+            return new SwapInCleaned.Reply(taken);
         } catch (StorageException offline) {
             LOG.error(
                     "topic={} partition={}: cannot swap in a compacted segment, the log is offline",
                     request.partition().topic(),
                     request.partition().partition(),
                     offline);
-            return new TakeInCleaned.Reply(false);
+            return new SwapInCleaned.Reply(false);
         }
     }
 }

@@ -6,7 +6,7 @@ import io.tailrace.broker.bus.PendingAnswers;
 import io.tailrace.cluster.bus.FindCleanable;
 import io.tailrace.cluster.bus.FindCleanable.Candidate;
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.bus.TakeInCleaned;
+import io.tailrace.cluster.bus.SwapInCleaned;
 import io.tailrace.log.compaction.CompactionPlan;
 import io.tailrace.log.compaction.CompactionPolicy;
 import io.tailrace.log.compaction.CompactionResult;
@@ -200,7 +200,7 @@ public final class CleanerVerticle extends VerticleBase {
         List<Replacement> replacements = result.replacements();
         boolean isLast = index == replacements.size() - 1;
         PartitionKey partition = chosen.partition();
-        TakeInCleaned cleaned = new TakeInCleaned(
+        SwapInCleaned cleaned = new SwapInCleaned(
                 partition,
                 chosen.claimed().claim(),
                 replacements.get(index),

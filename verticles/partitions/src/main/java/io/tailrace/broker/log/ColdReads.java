@@ -146,7 +146,7 @@ final class ColdReads {
         for (int i = 0; i < hosted.length; i++) {
             if (verdicts[i] == ReadVerdict.Served.FROM_THE_STORE
                     && !postponed.get(i)
-                    && !request.parts().get(i).isHeldBack()) {
+                    && !request.parts().get(i).isThrottled()) {
                 parts.set(i);
             }
         }

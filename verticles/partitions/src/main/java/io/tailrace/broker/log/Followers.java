@@ -81,7 +81,7 @@ final class Followers {
                 records = NO_RECORDS;
             }
         }
-        if (turn.unanswered() != CopySession.Unanswered.KEPT
+        if (turn.unanswered() != CopySession.Unanswered.PARKED
                 && copies(turn.leaderId()).sent() > 0) {
             boolean isFailure = turn.unanswered() == CopySession.Unanswered.FAILED;
             partitions.all().forEach(it -> sendAgain(it, turn.leaderId(), isFailure, nowMs));
@@ -273,7 +273,7 @@ final class Followers {
             FetchPosition position = position(partition, nowMs);
             if (position != null) {
                 positions.add(new FollowerTurn.Position(
-                        partition.key(), position, partition.leader().highWatermark(), partition.isMending()));
+                        partition.key(), position, partition.leader().highWatermark(), partition.isRecopying()));
                 step(partition, new FollowerEvent.Asked(position), nowMs);
             } else if (partition.log().isOnline()) {
                 retryAtMs = Math.min(retryAtMs, partition.follower().readyAtMs());

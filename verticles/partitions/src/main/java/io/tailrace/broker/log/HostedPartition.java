@@ -60,7 +60,7 @@ final class HostedPartition {
 
     private boolean corrupt;
 
-    private boolean mending;
+    private boolean recopying;
     private boolean mirrored;
     private boolean wasInSync;
 
@@ -80,7 +80,7 @@ final class HostedPartition {
 
     /**
      * @param replicaLagMaxMs {@code replica.lag.time.max.ms}
-     * @param mending true if the log replaces a corrupt one
+     * @param recopying true if the log replaces a corrupt one
      * @param firstNewProducerId the lowest producer id that was not allocated when the partition was opened
      */
     HostedPartition(
@@ -89,7 +89,7 @@ final class HostedPartition {
             TopicImage topic,
             int nodeId,
             long replicaLagMaxMs,
-            boolean mending,
+            boolean recopying,
             long firstNewProducerId) {
         this.firstNewProducerId = firstNewProducerId;
         this.key = key;
@@ -97,7 +97,7 @@ final class HostedPartition {
         this.topic = topic;
         this.mirrored = ImportState.follows(topic);
         this.nodeId = nodeId;
-        this.mending = mending;
+        this.recopying = recopying;
         this.highWatermark = new HighWatermark(log.logStartOffset());
         this.leader = new LeaderReplica<>(nodeId, highWatermark, replicaLagMaxMs);
         this.follower = new FollowerReplica(new ReplicaLog(log), highWatermark);
@@ -130,9 +130,9 @@ final class HostedPartition {
     }
 
     /** Returns true while a corrupt log is copied again, until the replica is in sync. */
-    boolean isMending() {
-        mending &= !image().isr().contains(nodeId);
-        return mending;
+    boolean isRecopying() {
+        recopying &= !image().isr().contains(nodeId);
+        return recopying;
     }
 
     /** Returns the lowest producer id that was allocated after the partition was opened here. */

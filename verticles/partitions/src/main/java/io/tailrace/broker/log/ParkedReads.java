@@ -124,7 +124,7 @@ final class ParkedReads {
         due.remove(parked);
         List<@Nullable HostedPartition> partitions = new ArrayList<>(Arrays.asList(parked.partitions()));
         List<Read.Part> parts = new ArrayList<>(parked.request().parts());
-        for (Kept kept : session.takeNews()) {
+        for (Kept kept : session.takeAnswerable()) {
             partitions.add(kept.partition());
             parts.add(kept.part());
         }

@@ -26,7 +26,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadForUpload;
 import io.tailrace.cluster.bus.ReleaseRead;
-import io.tailrace.cluster.bus.TakeInCleaned;
+import io.tailrace.cluster.bus.SwapInCleaned;
 import io.tailrace.cluster.config.TopicConfigs;
 import io.tailrace.cluster.replication.FollowerWindow;
 import io.tailrace.cluster.replication.ReplicaWindows;
@@ -302,7 +302,7 @@ public final class PartitionLogVerticle extends VerticleBase {
             }
             case AlignMirrored align -> replies.reply(call, MirroredLogs.align(align, partitions, leaders, nowMs));
             case MoveLogs move -> replies.reply(call, moves.move(move, nowMs));
-            case TakeInCleaned cleaned -> replies.reply(call, cleanables.takeIn(cleaned));
+            case SwapInCleaned cleaned -> replies.reply(call, cleanables.takeIn(cleaned));
         }
     }
 

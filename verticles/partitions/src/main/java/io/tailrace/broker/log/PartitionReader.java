@@ -130,7 +130,7 @@ final class PartitionReader {
     long availableBytes(HostedPartition partition, Read.Part part, Isolation isolation) {
         try {
             long end = visibleEnd(partition, isolation);
-            if (part.fetchOffset() >= end || part.isHeldBack()) {
+            if (part.fetchOffset() >= end || part.isThrottled()) {
                 return 0;
             }
             PartitionLog log = partition.log();
@@ -244,7 +244,7 @@ final class PartitionReader {
         ByteBudget budget = request.budget();
         boolean committed = isolation == Isolation.READ_COMMITTED;
         long end = visibleEnd(partition, isolation);
-        if (part.fetchOffset() >= end || part.isHeldBack()) {
+        if (part.fetchOffset() >= end || part.isThrottled()) {
             return partition.atEnd(request);
         }
         int granted = budget.take(part.maxBytes());
@@ -258,7 +258,7 @@ final class PartitionReader {
         if (!(found instanceof LogRead.Records records)) {
             budget.giveBack(granted);
             if (first) {
-                budget.passFirst();
+                budget.releaseFirst();
             }
             // Report a disk failure as such. After OFFSET_OUT_OF_RANGE a consumer resets its position, and may skip
             // records.
@@ -270,7 +270,7 @@ final class PartitionReader {
                 (long) granted - (isCopy ? Math.max(records.sizeBytes(), LEAST_BYTES_OF_COPY) : records.sizeBytes()));
         if (records.isEmpty()) {
             if (first) {
-                budget.passFirst();
+                budget.releaseFirst();
             }
             return partition.atEnd(request);
         }

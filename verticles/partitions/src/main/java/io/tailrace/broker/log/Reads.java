@@ -63,7 +63,7 @@ final class Reads {
             return;
         }
         List<Read.Part> parts = new ArrayList<>(request.parts());
-        session.takeNews().forEach(kept -> parts.add(kept.part()));
+        session.takeAnswerable().forEach(kept -> parts.add(kept.part()));
         onRead(call, request.of(parts), session, partitions, nowMs);
     }
 
@@ -94,7 +94,7 @@ final class Reads {
                 if (request.follower() != null) {
                     onFollowerFetch(request.follower(), session, partition, part, nowMs);
                     if (session != null
-                            && partition.leader().keeps(request.follower().nodeId())) {
+                            && partition.leader().hasParked(request.follower().nodeId())) {
                         continue;
                     }
                     urgent |= isNewsTo(request.follower(), partition, part);
@@ -141,9 +141,9 @@ final class Reads {
             HostedPartition partition,
             Read.Part part,
             long nowMs) {
-        LeaderEvent.Keeping keeping = session == null || part.isHeldBack() || startsLater(partition, part)
+        LeaderEvent.SessionFetch inSession = session == null || part.isThrottled() || startsLater(partition, part)
                 ? null
-                : new LeaderEvent.Keeping(session, part.lastFetchedEpoch(), part.highWatermark());
+                : new LeaderEvent.SessionFetch(session, part.lastFetchedEpoch(), part.highWatermark());
         leaders.step(
                 partition,
                 new LeaderEvent.FollowerFetched<>(
@@ -153,7 +153,7 @@ final class Reads {
                         part.fetchOffset(),
                         partition.log().logEndOffset(),
                         part.logStartOffset(),
-                        keeping,
+                        inSession,
                         part.syncedOffset()),
                 nowMs);
     }

@@ -30,7 +30,7 @@ final class CopyPace {
 
     private final int nodeId;
     private final ReplicationThrottle throttle;
-    private final TokenBucket mending = new TokenBucket();
+    private final TokenBucket recopying = new TokenBucket();
     private final long moveBytesPerSecond;
     private TokenBucket moving = new TokenBucket();
     private long pieceBytes;
@@ -38,15 +38,15 @@ final class CopyPace {
     private ClusterImage image = ClusterImage.empty("");
 
     /**
-     * @param mendingBytesPerSecond the rate for logs that were corrupt
+     * @param recopyBytesPerSecond the rate for logs that were corrupt
      * @param moveBytesPerSecond the rate for replicas that move here, unless another is set at run time; 0 for no limit
      */
-    CopyPace(int nodeId, long mendingBytesPerSecond, long moveBytesPerSecond, long nowMs) {
+    CopyPace(int nodeId, long recopyBytesPerSecond, long moveBytesPerSecond, long nowMs) {
         this.nodeId = nodeId;
         this.moveBytesPerSecond = moveBytesPerSecond;
         moveAt(moveBytesPerSecond, nowMs);
         this.throttle = new ReplicationThrottle(ReplicationThrottle.Side.FOLLOWER, nodeId);
-        mending.rate(mendingBytesPerSecond, nowMs);
+        recopying.rate(recopyBytesPerSecond, nowMs);
     }
 
     @SuppressWarnings("ReferenceEquality") // an unchanged part of the image is the same object
@@ -84,19 +84,19 @@ final class CopyPace {
      * raise the size limit per partition.
      */
     int maxResponseBytes(List<FollowerTurn.Position> positions) {
-        boolean isLimited = positions.stream().anyMatch(it -> it.mending() || isThrottled(it.partition()));
+        boolean isLimited = positions.stream().anyMatch(it -> it.recopying() || isThrottled(it.partition()));
         long shares = (long) positions.size() * Read.Follower.MAX_PARTITION_BYTES;
         return (int) Math.min(ReplicaServerVerticle.MAX_BYTES, isLimited ? shares : Long.MAX_VALUE);
     }
 
     /** Returns the time from which {@link #holdsBack} is false for all partitions, which may be {@code nowMs}. */
     long openAtMs(long nowMs) {
-        return Math.max(throttle.openAtMs(nowMs), mending.openAtMs(nowMs));
+        return Math.max(throttle.openAtMs(nowMs), recopying.openAtMs(nowMs));
     }
 
     /** Returns true if the operator's throttle or the scrub's rate forbids fetching this partition now. */
     boolean holdsBack(FollowerTurn.Position position, long nowMs) {
-        return (position.mending() && mending.openAtMs(nowMs) > nowMs)
+        return (position.recopying() && recopying.openAtMs(nowMs) > nowMs)
                 || (throttle.openAtMs(nowMs) > nowMs && isThrottled(position.partition()));
     }
 
@@ -107,19 +107,19 @@ final class CopyPace {
      */
     void passed(List<FollowerTurn.Position> positions, List<FollowerTurn.Answer> answers, long nowMs) {
         Set<PartitionKey> copiedAnew = positions.stream()
-                .filter(FollowerTurn.Position::mending)
+                .filter(FollowerTurn.Position::recopying)
                 .map(FollowerTurn.Position::partition)
                 .collect(Collectors.toSet());
-        long mended = 0;
+        long recopied = 0;
         long throttled = 0;
         long moved = 0;
         for (FollowerTurn.Answer answer : answers) {
             int bytes = answer.records().remaining();
-            mended += copiedAnew.contains(answer.partition()) ? bytes : 0;
+            recopied += copiedAnew.contains(answer.partition()) ? bytes : 0;
             throttled += bytes > 0 && isThrottled(answer.partition()) ? bytes : 0;
             moved += bytes > 0 && isMoving(answer.partition()) ? bytes : 0;
         }
-        mending.take(mended, nowMs);
+        recopying.take(recopied, nowMs);
         throttle.passed(throttled, nowMs);
         moving.take(moved, nowMs);
     }

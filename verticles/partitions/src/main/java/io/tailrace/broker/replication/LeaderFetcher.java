@@ -94,7 +94,7 @@ final class LeaderFetcher {
     /** Wakes the fetcher, because the shards may have new positions. */
     void nudge() {
         switch (state) {
-            case ASLEEP -> round(List.of(), CopySession.Unanswered.KEPT);
+            case ASLEEP -> round(List.of(), CopySession.Unanswered.PARKED);
             case WITH_SHARDS -> nudged = true;
             case WITH_LEADER -> {
                 if (!nudged) {
@@ -119,7 +119,7 @@ final class LeaderFetcher {
         state = State.WITH_SHARDS;
         nudged = false;
         cancelTimer();
-        if (unanswered != CopySession.Unanswered.KEPT) {
+        if (unanswered != CopySession.Unanswered.PARKED) {
             pieces.forget();
         }
         int shardCount = ports.bus().shardCount();
@@ -162,7 +162,7 @@ final class LeaderFetcher {
         for (FollowerTurn.Reply reply : replies) {
             positions.addAll(reply.positions());
             retryAtMs = Math.min(retryAtMs, reply.retryAtMs());
-            keepsAny |= reply.kept() > 0;
+            keepsAny |= reply.parked() > 0;
         }
         long nowMs = System.currentTimeMillis();
         pace.follow(ports.metadata().image(), nowMs);
@@ -171,7 +171,7 @@ final class LeaderFetcher {
         if (!selected.isEmpty() || keepsAny) {
             fetchUnthrottled(selected, keepsAny, retryAtMs, nowMs);
         } else if (nudged) {
-            round(List.of(), CopySession.Unanswered.KEPT);
+            round(List.of(), CopySession.Unanswered.PARKED);
         } else {
             sleep(retryAtMs);
         }
@@ -190,7 +190,7 @@ final class LeaderFetcher {
         List<FollowerTurn.Answer> heldBack =
                 throttled.stream().map(it -> answer(it, null)).toList();
         if (free.isEmpty() && !keepsAny) {
-            round(heldBack, CopySession.Unanswered.KEPT);
+            round(heldBack, CopySession.Unanswered.PARKED);
         } else {
             fetch(free, heldBack, throttled.isEmpty() ? retryAtMs : Math.min(retryAtMs, openAtMs));
         }

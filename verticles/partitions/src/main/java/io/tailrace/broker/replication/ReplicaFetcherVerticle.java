@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.replication;
 
-import io.tailrace.cluster.replication.LeaderNews;
+import io.tailrace.cluster.replication.LeaderChanges;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import java.util.HashMap;
@@ -15,7 +15,7 @@ public final class ReplicaFetcherVerticle extends VerticleBase {
 
     private final ReplicaPorts ports;
     private final CopyPace pace;
-    private final LeaderNews news;
+    private final LeaderChanges news;
     private final Map<Integer, LeaderFetcher> fetchers = new HashMap<>();
 
     private boolean imageScheduled;
@@ -23,9 +23,9 @@ public final class ReplicaFetcherVerticle extends VerticleBase {
 
     public ReplicaFetcherVerticle(ReplicaPorts ports) {
         this.ports = ports;
-        this.news = new LeaderNews(ports.nodeId());
+        this.news = new LeaderChanges(ports.nodeId());
         this.pace = new CopyPace(
-                ports.nodeId(), ports.mendingBytesPerSecond(), ports.moveBytesPerSecond(), System.currentTimeMillis());
+                ports.nodeId(), ports.recopyBytesPerSecond(), ports.moveBytesPerSecond(), System.currentTimeMillis());
     }
 
     @Override

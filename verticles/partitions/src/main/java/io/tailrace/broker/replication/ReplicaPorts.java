@@ -11,7 +11,7 @@ import org.apache.kafka.common.Uuid;
  * @param incarnationId identifies this start of the node
  * @param replicaLagMaxMs {@code replica.lag.time.max.ms}: a follower that fetches less often is out of sync at the next
  *     write
- * @param mendingBytesPerSecond the rate at which corrupt logs are copied again; at least 1
+ * @param recopyBytesPerSecond the rate at which corrupt logs are copied again; at least 1
  * @param moveBytesPerSecond the rate for replicas that move here; 0 for no limit
  */
 public record ReplicaPorts(
@@ -21,7 +21,7 @@ public record ReplicaPorts(
         MetadataView metadata,
         ReplicaTransport transport,
         long replicaLagMaxMs,
-        long mendingBytesPerSecond,
+        long recopyBytesPerSecond,
         long moveBytesPerSecond) {
 
     /** Creates an instance without a limit for replicas that move here. */
@@ -32,8 +32,8 @@ public record ReplicaPorts(
             MetadataView metadata,
             ReplicaTransport transport,
             long replicaLagMaxMs,
-            long mendingBytesPerSecond) {
-        this(nodeId, incarnationId, bus, metadata, transport, replicaLagMaxMs, mendingBytesPerSecond, 0);
+            long recopyBytesPerSecond) {
+        this(nodeId, incarnationId, bus, metadata, transport, replicaLagMaxMs, recopyBytesPerSecond, 0);
     }
 
     /** Returns the broker epoch of this start of the node, or -1 while the image does not know it. */

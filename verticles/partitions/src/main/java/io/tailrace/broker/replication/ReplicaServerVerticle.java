@@ -109,7 +109,7 @@ public final class ReplicaServerVerticle extends VerticleBase {
         int partBytes = maxPartitionBytes(fetch);
         for (int i = 0; i < fetch.parts().size(); i++) {
             boolean heldBack = throttled.length > 0 && throttled[i] && openAtMs > nowMs;
-            ask(exchange, i, fetch.parts().get(i), heldBack ? Read.Part.HELD_BACK : partBytes, image);
+            ask(exchange, i, fetch.parts().get(i), heldBack ? Read.Part.THROTTLED : partBytes, image);
         }
         FetchExchange before = waiting.put(fetch.followerId(), exchange);
         if (before != null) {
@@ -222,7 +222,7 @@ public final class ReplicaServerVerticle extends VerticleBase {
         }
         List<ReplicaMessage.Part> parts = new ArrayList<>();
         List<Read.Result> results = new ArrayList<>(exchange.news());
-        for (Read.Part it : exchange.told()) {
+        for (Read.Part it : exchange.answered()) {
             parts.add(new ReplicaMessage.Part(
                     it.partition().topicId(),
                     it.partition().partition(),
@@ -239,7 +239,7 @@ public final class ReplicaServerVerticle extends VerticleBase {
                 fetch.followerId(),
                 parts,
                 results,
-                answers -> new ReplicaMessage.Fetched(CopySession.Outcome.NEWS, parts, answers));
+                answers -> new ReplicaMessage.Fetched(CopySession.Outcome.IN_SESSION, parts, answers));
     }
 
     private ReplicaTransport.Answer answer(

@@ -120,11 +120,11 @@ public final class FetchExchange {
     }
 
     private void addChanges(Read.Reply reply) {
-        if (reply.told() == null) {
+        if (reply.answered() == null) {
             isSessionKnown = false;
             gate.open();
         } else {
-            changedParts.addAll(reply.told());
+            changedParts.addAll(reply.answered());
             changedResults.addAll(reply.results());
         }
     }
@@ -138,11 +138,11 @@ public final class FetchExchange {
      * Returns the partitions of a fetch session that have changed. In a session, the result of {@link #run} holds only
      * the {@linkplain #refuse rejected} partitions.
      */
-    public List<Read.Part> told() {
+    public List<Read.Part> answered() {
         return changedParts;
     }
 
-    /** Returns the result for each of the {@link #told}. */
+    /** Returns the result for each of the {@link #answered}. */
     public List<Read.Result> news() {
         return changedResults;
     }

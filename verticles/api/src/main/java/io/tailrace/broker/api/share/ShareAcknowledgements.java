@@ -63,8 +63,8 @@ final class ShareAcknowledgements {
             return Future.succeededFuture(errors);
         }
         List<ShareSession.Target> asked = List.copyOf(acknowledgements.keySet());
-        List<ShareCall.Said> parts = acknowledgements.entrySet().stream()
-                .map(each -> new ShareCall.Said(targets.key(each.getKey()), each.getValue()))
+        List<ShareCall.PartitionAcks> parts = acknowledgements.entrySet().stream()
+                .map(each -> new ShareCall.PartitionAcks(targets.key(each.getKey()), each.getValue()))
                 .toList();
         return bus.askShare(new ShareCall.Acknowledge(groupId, memberId, parts)).transform(reply -> {
             for (int i = 0; i < asked.size(); i++) {

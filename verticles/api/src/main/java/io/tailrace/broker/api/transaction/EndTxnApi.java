@@ -39,7 +39,7 @@ public record EndTxnApi(TransactionCoordinators transactions, ProducerIds produc
             return Future.succeededFuture(response(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
         }
         boolean ownEpoch = context.apiVersion() >= FIRST_WITH_OWN_EPOCH;
-        return ownEpoch && End.usesUpEpochs(request.producerEpoch())
+        return ownEpoch && End.exhaustsEpoch(request.producerEpoch())
                 ? producerIds
                         .next()
                         .compose(fresh -> end(context, request, new Protocol.OwnEpoch(), fresh))

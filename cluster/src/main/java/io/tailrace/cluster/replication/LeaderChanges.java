@@ -8,19 +8,23 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the leaders that a follower must fetch from again after a change of metadata. It looks only at the changes. */
-public final class LeaderNews {
+/**
+ * Finds the leaders from which this node must fetch a different set of partitions, or in a different epoch, after a
+ * metadata change. It examines only the topics that have changed.
+ */
+public final class LeaderChanges {
 
     private final int nodeId;
     private ClusterImage seen = ClusterImage.empty("");
 
-    public LeaderNews(int nodeId) {
+    public LeaderChanges(int nodeId) {
         this.nodeId = nodeId;
     }
 
     /**
-     * Returns the nodes that, since the last call, have gained a partition that this node follows, started a new epoch
-     * for one, or lost one while staying alive.
+     * Returns the leaders that are affected by the metadata changes since the last call. A node is affected if it has
+     * become the leader of a partition that this node follows, has a new leader epoch for one, or has lost such a
+     * leadership without being fenced.
      */
     public Set<Integer> since(ClusterImage newest) {
         Set<Integer> leaders = new TreeSet<>();
