@@ -10,7 +10,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 
-/** A topic with old records, which a consumer reads from the disk as fast as they come. */
+/**
+ * A topic that is filled in advance, and that a consumer replays from disk at full speed while another workload is
+ * measured.
+ */
 final class Backlog {
 
     private static final int PARTITIONS = 12;
@@ -30,7 +33,10 @@ final class Backlog {
         this.recordCount = recordCount;
     }
 
-    /** Returns true if the bench can drop the target's files from the page cache. */
+    /**
+     * Returns true if the benchmark can drop the broker's files from the page cache, which needs Linux and a known data
+     * directory.
+     */
     static boolean canEvict(Target target) {
         return !target.folders().isEmpty() && System.getProperty("os.name").equals("Linux");
     }
@@ -46,8 +52,8 @@ final class Backlog {
     }
 
     /**
-     * Drops the topic's files from the page cache. It finds them by name, because Tailrace and Kafka both name a
-     * partition's directory after its topic.
+     * Drops the topic's files from the page cache, so that the next replay reads from disk. The files are found by the
+     * topic's name, which both Tailrace and Kafka use in a partition's directory name.
      */
     void evict() throws IOException, InterruptedException {
         for (Path folder : target.folders()) {
@@ -57,7 +63,10 @@ final class Backlog {
         }
     }
 
-    /** Reads the topic from its beginning while the given load runs, or until the topic ends. */
+    /**
+     * Runs the given load, and meanwhile reads the topic from its beginning on another thread. Reading stops when the
+     * load has finished or the topic ends.
+     */
     void replayDuring(UsageMeter.Turn turn) throws Exception {
         try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
             replaying = true;
@@ -82,7 +91,7 @@ final class Backlog {
         }
     }
 
-    /** Returns the rate of the last replay. */
+    /** Returns the read throughput of the last replay, in MB/s. */
     double mbPerS() {
         return mbPerS;
     }

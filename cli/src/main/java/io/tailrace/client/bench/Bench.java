@@ -7,21 +7,22 @@ import java.util.List;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
 
-/** Runs a chosen part of the {@link Suite} on one or more brokers. Blocks until done. */
+/** Runs selected workloads of the {@link Suite} on one or more brokers, and blocks until they have finished. */
 public final class Bench {
 
     private Bench() {}
 
     /**
-     * The parameters of a run. An empty value means the default of each workload.
+     * The parameters of a benchmark run. Where an optional value is empty, each workload uses its default.
      *
      * @param workloads names from {@link Suite#names}
      * @param rounds the number of measured rounds of each workload
-     * @param warmUps the number of warm-up rounds of each {@linkplain Workload#isPaired paired} workload, and the
-     *     maximum number before the other workloads
+     * @param warmUps the number of warm-up rounds of each {@linkplain Workload#isPaired paired} workload. For the other
+     *     workloads, which share one warm-up, it is the maximum
      * @param othersShare a round is discarded if other processes use more than this fraction of the machine's CPU
-     * @param scale multiplies record counts and durations
-     * @param ownBrokers true if the bench starts the brokers, so they are cold and nothing else should run
+     * @param scale a factor for record counts and durations
+     * @param ownBrokers true if the benchmark starts the brokers itself. They then need a longer warm-up, and the
+     *     machine is expected to be otherwise idle
      */
     public record Plan(
             List<String> workloads,
@@ -31,7 +32,10 @@ public final class Bench {
             double scale,
             boolean ownBrokers) {
 
-        /** @throws IllegalArgumentException if there is no such workload, or nothing to run */
+        /**
+         * @throws IllegalArgumentException if a workload's name is unknown, or if the rounds or the scale are not
+         *     positive
+         */
         public Plan {
             workloads = List.copyOf(workloads);
             if (rounds.orElse(1) < 1 || !(scale > 0)) {
@@ -45,7 +49,10 @@ public final class Bench {
             return Suite.of(workloads, scale).stream().allMatch(it -> it.isPaired() || it instanceof MemoryWorkload);
         }
 
-        /** Returns true if a workload depends on retention, which brokers apply only every few minutes by default. */
+        /**
+         * Returns true if a selected workload needs old segments to be deleted promptly. By default, brokers check
+         * retention only every few minutes.
+         */
         public boolean needsRetention() {
             return workloads.contains(Suite.FLOOD) || workloads.contains(Suite.RETENTION);
         }
@@ -62,24 +69,27 @@ public final class Bench {
         }
     }
 
-    /** Starts the brokers when the first workload needs them. */
+    /** Provides running brokers. It is called only when the first workload needs them, so it can start them lazily. */
     public interface Running {
 
-        /** Returns the same targets in the same order, with their process ids. Blocks until all respond. */
+        /**
+         * Returns the targets that were passed to {@link Bench#run}, in the same order, now with their process ids.
+         * Blocks until all of them respond.
+         */
         List<Target> targets() throws Exception;
     }
 
     /**
      * The results of a run.
      *
-     * @param rounds a summary of the rounds, for the report
+     * @param rounds a sentence for the report that says how many rounds were measured and discarded
      */
     public record Result(Comparison comparison, String rounds) {}
 
-    /** Receives the results after each workload, because a long run may be interrupted. */
-    public interface Follower {
+    /** Receives the results so far after each workload, so that they are not lost if a long run is interrupted. */
+    public interface ResultListener {
 
-        void found(Result soFar) throws Exception;
+        void onResult(Result soFar) throws Exception;
     }
 
     /**
@@ -89,7 +99,12 @@ public final class Bench {
      *     command
      */
     public static Result run(
-            List<Target> targets, Running running, Plan plan, Follower follower, PrintStream err, boolean terminal)
+            List<Target> targets,
+            Running running,
+            Plan plan,
+            ResultListener listener,
+            PrintStream err,
+            boolean terminal)
             throws Exception {
         List<Workload> workloads = Suite.of(runnable(targets, plan.workloads(), err), plan.scale());
         List<Workload> starting =
@@ -107,7 +122,7 @@ public final class Bench {
         try {
             for (Workload workload : starting) {
                 rounds.run(targets, workload, plan.rules(workload));
-                follower.found(new Result(comparison, rounds.summary()));
+                listener.onResult(new Result(comparison, rounds.summary()));
             }
             if (!serving.isEmpty()) {
                 List<Target> served = running.targets();
@@ -117,7 +132,7 @@ public final class Bench {
                 }
                 for (Workload workload : possible) {
                     rounds.run(served, workload, plan.rules(workload));
-                    follower.found(new Result(comparison, rounds.summary()));
+                    listener.onResult(new Result(comparison, rounds.summary()));
                 }
             }
         } finally {
@@ -127,16 +142,16 @@ public final class Bench {
     }
 
     /**
-     * Returns true if a separate warm-up is needed: a workload wants a warm broker, and no earlier workload has warm-up
-     * rounds of its own.
+     * Returns true if a separate warm-up must run first. That is the case if a workload needs a warm broker, and is not
+     * preceded by a workload with its own warm-up rounds.
      */
     private static boolean needsWarmUp(List<Workload> workloads) {
         return workloads.stream().takeWhile(it -> !it.isPaired()).anyMatch(Workload::wantsWarmBroker);
     }
 
     /**
-     * Returns the workloads that can run. Replication needs several nodes, and start-up needs targets that the bench
-     * can start itself.
+     * Returns the names of the workloads that the targets can run, and reports the others as skipped. Replication
+     * workloads need several nodes; start-up workloads need a start command.
      */
     private static List<String> runnable(List<Target> targets, List<String> names, PrintStream err) {
         List<String> runnable = new ArrayList<>(names);

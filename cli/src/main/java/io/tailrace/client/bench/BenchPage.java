@@ -7,25 +7,25 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Renders the results as a Markdown page: the test conditions, a table for each {@linkplain Workload#isPaired paired}
- * workload, and one for all others.
+ * Renders the results as a Markdown page. It lists the test conditions, then one table for each
+ * {@linkplain Workload#isPaired paired} workload, then one table for all other workloads.
  */
 public final class BenchPage {
 
     /**
-     * The row titles in the table of a {@linkplain Workload#isPaired paired} workload, in page order. The key is the
-     * measure's name without the workload's prefix.
+     * The row titles for the table of a {@linkplain Workload#isPaired paired} workload, in display order. The key is
+     * the measure's name without the workload's prefix.
      */
     private static final Map<String, String> PAIRED_TITLES = new LinkedHashMap<>();
 
-    /** The row titles in the table of the remaining workloads, by measure name, in page order. */
+    /** The row titles for the table that the unpaired workloads share, by measure name, in display order. */
     private static final Map<String, String> TITLES = new LinkedHashMap<>();
 
     /**
-     * Measures whose names begin with one of these prefixes are left off the page unless {@link #TITLES} has them.
-     * {@link Report} shows all measures.
+     * The name prefixes of the workloads for which the page shows only the measures in {@link #TITLES}. For other
+     * workloads it shows every measure, as {@link Report} always does.
      */
-    private static final List<String> COVERED = new ArrayList<>();
+    private static final List<String> SUMMARIZED_PREFIXES = new ArrayList<>();
 
     static {
         PAIRED_TITLES.put("acknowledged", "acknowledged, MB/s");
@@ -76,7 +76,7 @@ public final class BenchPage {
 
     private static void add(String prefix, String measure, String rowTitle) {
         TITLES.put(prefix + measure, rowTitle);
-        COVERED.add(prefix);
+        SUMMARIZED_PREFIXES.add(prefix);
     }
 
     /**
@@ -103,7 +103,7 @@ public final class BenchPage {
         return String.join("\n", lines) + "\n";
     }
 
-    /** Returns the rows of each table by its heading. */
+    /** Returns the Markdown rows of each table, keyed by the table's heading. */
     private static Map<String, List<String>> tables(Map<String, Comparison.Row> rows) {
         Map<String, List<String>> tables = new LinkedHashMap<>();
         Map<String, Comparison.Row> others = new LinkedHashMap<>(rows);
@@ -116,7 +116,7 @@ public final class BenchPage {
         }
         List<String> rest = titled(TITLES, "", others);
         others.forEach((name, row) -> {
-            if (COVERED.stream().noneMatch(name::startsWith)) {
+            if (SUMMARIZED_PREFIXES.stream().noneMatch(name::startsWith)) {
                 rest.add(line("`" + name + "`, " + row.unit(), row));
             }
         });

@@ -8,21 +8,21 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
- * Runs workloads in rounds. In each round the workload runs once on every target, one after the other.
+ * Runs workloads in rounds. In each round the workload runs once on every broker under test, one after the other.
  *
- * <p>The speed of a machine drifts, but hardly within a round, so the drift cancels in the ratios of a round. The order
- * changes with each round, so that no target always follows the same other one.
+ * <p>A machine's speed drifts over time, but hardly within a round, so the ratios between brokers in the same round are
+ * not affected. The order of the brokers changes each round, so that none always runs after the same one.
  */
 final class BenchRounds {
 
-    /** The broker counts as warm when a round's cost is within this fraction of the previous round's. */
+    /** The warm-up ends when a round's CPU time differs from the previous round's by at most this fraction. */
     private static final double WARM_TOLERANCE = 0.1;
 
     /**
-     * The rounds of one workload.
+     * How many rounds of a workload to run, and when to discard one.
      *
      * @param rounds the number of measured rounds
-     * @param warmUps the number of rounds before them
+     * @param warmUps the number of unmeasured rounds that run first
      * @param othersShare a round is repeated if other processes use more than this fraction of the machine's CPU
      */
     record Rules(int rounds, int warmUps, double othersShare) {}
@@ -39,7 +39,7 @@ final class BenchRounds {
         this.machine = machine;
     }
 
-    /** Runs warm-up rounds until the cost is stable on every target, or the maximum is reached. */
+    /** Runs warm-up rounds until every target's CPU time per round is stable, but at most {@code maxRounds}. */
     void warmUp(List<Target> targets, Workload.OneShot workload, int maxRounds) throws Exception {
         double[] costs = new double[targets.size()];
         boolean settled = false;
@@ -58,7 +58,10 @@ final class BenchRounds {
                 + (round > 1 && !settled ? ", after which the cost of a round still changed" : ""));
     }
 
-    /** Runs the workload and returns the target's CPU seconds, or the wall time if its process is unknown. */
+    /**
+     * Runs the workload once, and returns the CPU seconds that the broker used. Returns the elapsed seconds instead if
+     * the broker's process id is unknown.
+     */
     private double cost(Target target, Workload.OneShot workload) throws Exception {
         Optional<ProcessStats> before = target.stats();
         long startNs = System.nanoTime();
@@ -70,9 +73,10 @@ final class BenchRounds {
     }
 
     /**
-     * Runs a workload until it has enough undisturbed rounds, or twice the planned number in total.
+     * Runs a workload until the planned number of rounds is measured. A round in which other processes used too much
+     * CPU is repeated, up to twice the planned number in total.
      *
-     * @throws Exception if the workload fails, because an incomplete comparison would mislead
+     * @throws Exception if the workload fails on any target, because an incomplete comparison would mislead
      */
     void run(List<Target> targets, Workload workload, Rules rules) throws Exception {
         List<Workload.Session> sessions = new ArrayList<>();
@@ -135,12 +139,15 @@ final class BenchRounds {
         return text;
     }
 
-    /** Returns a short summary of the counted and discarded rounds. */
+    /** Returns a sentence that says how many rounds of each workload were measured, and how many were discarded. */
     String summary() {
         return String.join("; ", summaries);
     }
 
-    /** Returns the order of the targets in a round. It rotates, and changes its direction after each full rotation. */
+    /**
+     * Returns the indexes of the targets in the order in which they run in a round. The order rotates by one each
+     * round, and reverses after each full rotation.
+     */
     static int[] order(int targetCount, int round) {
         int direction = Math.floorDiv(round, targetCount) % 2 == 0 ? 1 : -1;
         return IntStream.range(0, targetCount)

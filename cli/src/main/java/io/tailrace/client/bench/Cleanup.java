@@ -5,10 +5,13 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** Runs steps in the reverse order of their addition, like a try-with-resources statement of any length. Thread-safe. */
+/**
+ * A list of cleanup steps that run in reverse order on close, like the resources of a try-with-resources statement.
+ * Thread-safe.
+ */
 public final class Cleanup implements AutoCloseable {
 
-    /** A step that releases something. */
+    /** A cleanup action, such as stopping a process or deleting a topic. */
     public interface Step {
         void run() throws Exception;
     }

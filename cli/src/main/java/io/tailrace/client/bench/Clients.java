@@ -127,7 +127,10 @@ public final class Clients {
         }
     }
 
-    /** Returns the sum of the first or of the end offsets of all partitions. */
+    /**
+     * Returns the sum, over all partitions of the topic, of the offset that {@code which} selects: the earliest or the
+     * latest.
+     */
     static long sumOfOffsets(Target target, String topic, int partitionCount, OffsetSpec which) throws Exception {
         try (Admin admin = admin(target)) {
             return offsets(admin, topic, partitionCount, which).values().stream()

@@ -17,7 +17,7 @@ public final class Comparison {
         this.targets = List.copyOf(targets);
     }
 
-    /** One measure: the unit, and the samples of each target in the order of the targets. */
+    /** The samples of one measure: for each target, in the order of the targets, its value in each round. */
     record Row(String unit, List<List<Double>> samples) {
 
         Estimate estimate(int target) {
@@ -28,7 +28,10 @@ public final class Comparison {
             return estimate(target).median();
         }
 
-        /** Estimates the first target's value divided by another's, from the ratio in each round. */
+        /**
+         * Returns the median, over the rounds, of the first target's value divided by the given target's value in the
+         * same round.
+         */
         Estimate pairedRatio(int target) {
             return Estimate.ofRatios(samples.getFirst(), samples.get(target));
         }

@@ -5,14 +5,14 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The median of samples, with a confidence interval that assumes nothing about their distribution.
+ * The median of samples, with a 95 % confidence interval that assumes only that the samples are independent.
  *
- * <p>Each sample is below the true median with a probability of one half. So the number of samples below it is
- * binomial, and the interval lies between two order statistics. It assumes that the samples are independent.
+ * <p>Each sample lies below the true median with probability one half, so the number of samples below it is binomially
+ * distributed. That determines which two of the sorted samples bound the interval.
  *
- * @param low the lower end of the 95 % interval, or the lowest sample if there is no interval
- * @param high the upper end, or the highest sample
- * @param count the number of samples; without any, the other values are NaN
+ * @param low the lower end of the interval, or the lowest sample if there are too few samples for an interval
+ * @param high the upper end of the interval, or the highest sample
+ * @param count the number of samples; if it is 0, the other values are NaN
  */
 record Estimate(double median, double low, double high, int count) {
 
@@ -29,7 +29,9 @@ record Estimate(double median, double low, double high, int count) {
         return new Estimate(median, sorted[outside], sorted[count - 1 - outside], count);
     }
 
-    /** Estimates the ratio of samples with the same index. Pairs of two zeros have no ratio, and are skipped. */
+    /**
+     * Divides each dividend by the divisor with the same index, and estimates the median of these ratios. Skips 0/0.
+     */
     static Estimate ofRatios(List<Double> dividends, List<Double> divisors) {
         return of(IntStream.range(0, Math.min(dividends.size(), divisors.size()))
                 .mapToObj(i -> dividends.get(i) / divisors.get(i))
@@ -37,7 +39,7 @@ record Estimate(double median, double low, double high, int count) {
                 .toList());
     }
 
-    /** Returns true if there are enough samples for a 95 % interval, which takes six. */
+    /** Returns true if there are enough samples, at least six, for a 95 % confidence interval. */
     boolean hasInterval() {
         return rank(count) > 0;
     }
@@ -47,7 +49,7 @@ record Estimate(double median, double low, double high, int count) {
      * interval; 0 if there are too few samples.
      */
     private static int rank(int count) {
-        // Logarithms, because 0.5 to the power of the count underflows in a long run.
+        // Compute with logarithms, because 0.5 to the power of count underflows when there are many samples.
         double logProbability = count * Math.log(0.5);
         double cumulative = Math.exp(logProbability);
         int rank = 0;

@@ -20,10 +20,11 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
- * Stock producers offer more than the target can take, with {@code acks=all}. A sound cluster keeps its rate and its
- * in-sync replicas, and stores every record that it acknowledged.
+ * Overloads a broker: standard Kafka producers send as fast as they can, with {@code acks=all}. A healthy cluster keeps
+ * its throughput and its in-sync replicas, and stores every record that it has acknowledged.
  *
- * @param turnMs how long the producers send in each turn. The turn lasts until they have all responses
+ * @param turnMs how long the producers send to one broker in each round. The measurement continues until all responses
+ *     have arrived
  */
 record FloodWorkload(long turnMs) implements Workload {
 
@@ -111,7 +112,10 @@ record FloodWorkload(long turnMs) implements Workload {
             }
         }
 
-        /** Sends until {@code endNs}, and returns the time of the last response. A full buffer blocks the sender. */
+        /**
+         * Sends records until the time {@code endNs}, waits for their responses, and returns the time of the last one.
+         * Only the producer's full buffer limits the rate.
+         */
         private long send(KafkaProducer<byte[], byte[]> producer, long endNs) {
             int partition = ThreadLocalRandom.current().nextInt(PARTITIONS);
             do {

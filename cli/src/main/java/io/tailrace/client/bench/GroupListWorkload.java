@@ -23,11 +23,12 @@ import org.apache.kafka.common.requests.OffsetCommitRequest;
 import org.apache.kafka.common.requests.OffsetCommitResponse;
 
 /**
- * Creates many groups by committing one offset in each, and lists them.
+ * Measures how fast a broker creates many consumer groups, by committing one offset in each, and how fast it lists
+ * them.
  *
- * <p>Groups are created over many connections at a time, as many clients would. Each connection finds the coordinator,
- * sends the commit, and starts the next group after the response. For {@code commit_alone} one connection does the
- * same. Its commits share no sync, which is the worst case for a broker that syncs before it responds.
+ * <p>The groups are created over many concurrent connections. Each connection finds the coordinator, sends the commit,
+ * and waits for the response before its next group. The measure {@code commit_alone} uses a single connection. Its
+ * commits cannot share an fsync, which is the worst case for a broker that syncs before it responds.
  */
 record GroupListWorkload(int groups) implements Workload.OneShot {
 
@@ -36,7 +37,7 @@ record GroupListWorkload(int groups) implements Workload.OneShot {
     private static final int DELETE_BATCH_SIZE = 500;
     private static final int TIMEOUT_S = 120;
     private static final int LISTINGS = 5;
-    /** The maximum attempts of one commit, 10 ms apart, while its coordinator is loading. */
+    /** The maximum number of attempts to commit an offset while the coordinator is loading. They are 10 ms apart. */
     private static final int ATTEMPTS = 1_000;
 
     @Override

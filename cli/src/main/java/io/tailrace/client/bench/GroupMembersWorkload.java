@@ -17,9 +17,11 @@ import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
 import org.apache.kafka.common.requests.ConsumerGroupHeartbeatResponse;
 
 /**
- * Joins many consumer-protocol members to groups of ten, with one heartbeat each over one connection. It measures the
- * broker's time, CPU and, for a JVM of the same user, heap. It needs a single broker, which it assumes to coordinate
- * every group.
+ * Measures the cost of group members: many members join groups of ten with the consumer protocol, each by one heartbeat
+ * over a shared connection.
+ *
+ * <p>It reports the elapsed time, the broker's CPU and, if the broker is a JVM of the same user, its heap. It needs a
+ * single broker, because it sends the requests for all groups to one address.
  */
 record GroupMembersWorkload(int members) implements Workload.OneShot {
 

@@ -21,15 +21,15 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures how long a group of stock consumers takes to become balanced: after the first join, and after one member
- * joins, leaves or crashes.
+ * Measures how long a group of standard Kafka consumers takes to become balanced: after all have joined, and after one
+ * member joins, leaves or crashes.
  *
- * <p>Each figure includes the protocol's timers. Members learn of a rebalance at their next heartbeat (500 ms here for
- * classic members, by default 5 s for the consumer protocol). A crashed member's session lasts 6 s and 45 s
- * respectively. A join or leave may fall anywhere in the others' interval, so it is repeated at evenly spread moments,
- * and the mean is reported.
+ * <p>The times include the protocol's timers. Members learn of a rebalance at their next heartbeat, which is every 500
+ * ms here with the classic protocol and every 5 s with the consumer protocol. A crashed member's session expires after
+ * 6 s and 45 s respectively. The result depends on where in the heartbeat interval a member joins or leaves, so these
+ * events are repeated at evenly spread moments, and the mean is reported.
  *
- * @param protocol classic or consumer
+ * @param protocol the group protocol: {@code classic} or {@code consumer}
  */
 record GroupRebalanceWorkload(String protocol, int members) implements Workload.OneShot {
 
@@ -45,8 +45,8 @@ record GroupRebalanceWorkload(String protocol, int members) implements Workload.
     }
 
     /**
-     * Returns false for the consumer protocol on several nodes, because a {@link SilentMember} cannot find its
-     * coordinator there.
+     * The consumer protocol can be measured only on a single node, because the {@link SilentMember} that simulates a
+     * crash does not connect to a coordinator on another node.
      */
     @Override
     public boolean canRunOn(Target target) {
@@ -87,7 +87,10 @@ record GroupRebalanceWorkload(String protocol, int members) implements Workload.
         return new Measure(name() + '.' + what, ms, "ms");
     }
 
-    /** Sleeps for two heartbeat intervals, plus a fraction of a third that differs for each change. */
+    /**
+     * Sleeps for between two and three heartbeat intervals. The duration grows with {@code change}, so that successive
+     * joins and leaves fall at different points of the interval.
+     */
     private void pause(int change) throws InterruptedException {
         int intervalMs = protocol.equals(CLASSIC) ? CLASSIC_HEARTBEAT_MS : CONSUMER_HEARTBEAT_MS;
         Thread.sleep(2L * intervalMs + (long) change * intervalMs / CHANGES);
@@ -125,7 +128,10 @@ record GroupRebalanceWorkload(String protocol, int members) implements Workload.
             last.join();
         }
 
-        /** Makes one member of a stable, full-size group disappear without leaving the group. */
+        /**
+         * Simulates the crash of one member: once the group is stable, the member stops without sending a leave
+         * request.
+         */
         void loseOne() throws IOException, InterruptedException {
             if (protocol.equals(CLASSIC)) {
                 pause(0);
@@ -214,7 +220,7 @@ record GroupRebalanceWorkload(String protocol, int members) implements Workload.
                 try {
                     consumer.poll(Duration.ofMillis(100));
                 } catch (WakeupException ended) {
-                    // end() woke the consumer.
+                    // end() has woken the consumer to stop this loop.
                 }
                 how = ending;
             }

@@ -15,7 +15,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
-/** Apache Kafka's own clients. Each group member needs its own thread. */
+/** The {@link RecordClient} that uses Apache Kafka's Java clients. Each group member needs its own thread. */
 final class KafkaRecordClient implements RecordClient {
 
     private static final Duration POLL = Duration.ofSeconds(1);
@@ -109,7 +109,7 @@ final class KafkaRecordClient implements RecordClient {
                 try (consumer) {
                     poll(consumer, Integer.MAX_VALUE);
                 } catch (WakeupException ended) {
-                    // close() woke the consumer
+                    // close() has woken the consumer to stop this thread
                 }
             })));
         }

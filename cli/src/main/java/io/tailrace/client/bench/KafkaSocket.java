@@ -21,8 +21,8 @@ import org.apache.kafka.common.requests.FindCoordinatorResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 
 /**
- * A blocking connection that sends raw requests and reads their responses in order. Many of these use little CPU,
- * unlike clients with their own threads. Not thread-safe.
+ * A blocking connection that sends Kafka protocol requests and reads their responses in order. Unlike a full client it
+ * has no threads, so a benchmark can open many at little CPU cost. Not thread-safe.
  */
 final class KafkaSocket implements AutoCloseable {
 
@@ -68,7 +68,7 @@ final class KafkaSocket implements AutoCloseable {
         return read(kind);
     }
 
-    /** Retries FindCoordinator until it succeeds. The first such request creates the offsets topic. */
+    /** Sends FindCoordinator until it succeeds. On a new broker this also causes the creation of the offsets topic. */
     void findCoordinator(String groupId) throws IOException, InterruptedException {
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_S);
         while (true) {

@@ -14,7 +14,10 @@ import java.util.regex.Pattern;
  */
 final class LiveHeap {
 
-    /** The last line: {@code Total  1234  56789}, instances and bytes. */
+    /**
+     * Matches the last line of the histogram, such as {@code Total 1234 56789}, which has the number of objects and
+     * their bytes.
+     */
     private static final Pattern TOTAL = Pattern.compile("Total\\s+\\d+\\s+(\\d+)");
 
     private LiveHeap() {}

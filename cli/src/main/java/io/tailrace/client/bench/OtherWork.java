@@ -9,19 +9,22 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A snapshot of CPU counters (proc_stat(5)), to find the CPU time used by processes other than the broker and the load.
- * It includes time stolen by a hypervisor.
+ * A snapshot of the machine's CPU counters (proc_stat(5)). Two snapshots show how much CPU was used by processes other
+ * than the brokers and the benchmark, including time stolen by a hypervisor.
  *
  * @param cores all cores of the machine, including those that this process may not use
- * @param machineS the CPU seconds of the whole machine so far
- * @param oursS the CPU seconds of the broker and this process
+ * @param machineS the CPU seconds that the whole machine has used so far
+ * @param oursS the CPU seconds that the brokers and this process have used so far
  * @param atNs the time of the snapshot
  */
 record OtherWork(int cores, double machineS, double oursS, long atNs) {
 
     private static final Path STAT = Path.of("/proc/stat");
     private static final double TICKS_PER_S = 100;
-    /** Shorter intervals are ignored, because the counters have a resolution of 10 ms. */
+    /**
+     * The minimum time between two snapshots for a meaningful comparison, because the counters have a resolution of 10
+     * ms.
+     */
     private static final double MIN_INTERVAL_S = 1;
 
     /** Returns a snapshot, or empty if {@code /proc/stat} is unavailable or no broker's process is known. */
@@ -59,8 +62,9 @@ record OtherWork(int cores, double machineS, double oursS, long atNs) {
     }
 
     /**
-     * Sums the user, nice, system and steal time of the {@code cpu} line. Interrupts are excluded: some kernels also
-     * charge them to the interrupted process, and loopback interrupts belong to the load.
+     * Sums the user, nice, system and steal time in the {@code cpu} line of {@code /proc/stat}. Interrupt time is left
+     * out, because some kernels also charge it to the interrupted process, and because the benchmark's own loopback
+     * traffic causes it.
      */
     static double busySeconds(String line) {
         String[] fields = line.strip().split(" +");

@@ -11,14 +11,14 @@ import java.nio.file.Path;
  * The resource usage of a Linux process, from {@code /proc} (proc(5)).
  *
  * @param cpuS the user and system time of all threads, in seconds
- * @param jitS the part of it used by HotSpot's compiler threads, or 0 for other programs. It dominates in a young JVM,
- *     and says nothing about a warm one
+ * @param jitS the part of {@code cpuS} that HotSpot's JIT compiler threads have used; 0 for other programs. It is
+ *     separate because it dominates in a newly started JVM, and vanishes in a warm one
  * @param residentBytes the current resident memory
  * @param fileCount the number of open file descriptors
  */
 public record ProcessStats(double cpuS, double jitS, long residentBytes, int fileCount) {
 
-    /** USER_HZ: fixed at 100 on every Linux that a JVM runs on. */
+    /** The kernel's USER_HZ, the unit of CPU times in {@code /proc}. It is 100 on every Linux that a JVM runs on. */
     private static final double TICKS_PER_S = 100;
 
     private static final long PAGE_BYTES = 4096;
@@ -53,7 +53,7 @@ public record ProcessStats(double cpuS, double jitS, long residentBytes, int fil
                 cpuS + other.cpuS, jitS + other.jitS, residentBytes + other.residentBytes, fileCount + other.fileCount);
     }
 
-    /** Returns the CPU seconds without the compiler threads. */
+    /** Returns the CPU seconds that the process has used, excluding its JIT compiler threads. */
     public double busyS() {
         return cpuS - jitS;
     }
@@ -68,7 +68,10 @@ public record ProcessStats(double cpuS, double jitS, long residentBytes, int fil
         }
     }
 
-    /** Returns the fields after the command name, which is in parentheses and may contain spaces and parentheses. */
+    /**
+     * Splits a line of {@code /proc/PID/stat} into the fields that follow the command name. That name is in
+     * parentheses, and may itself contain spaces and parentheses.
+     */
     private static String[] fields(String stat) {
         return stat.substring(stat.lastIndexOf(')') + 2).split(" ");
     }

@@ -14,8 +14,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures one producer at full speed, which sends runs of records to the partitions in round-robin order. Optionally
- * one consumer then reads them back.
+ * Measures the throughput of one producer at full speed. It sends {@code runLength} records to one partition, and then
+ * moves on to the next. Optionally one consumer then reads the records back.
  *
  * @param name a short, stable name
  * @param recordBytes the size of each value

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Runs other programs to their end. */
+/** Runs external programs and waits for them to exit. */
 public final class Programs {
 
     private static final long TIMEOUT_S = 300;
@@ -17,7 +17,7 @@ public final class Programs {
     private Programs() {}
 
     /**
-     * Runs a command that prints little, and returns its output.
+     * Runs a command and returns its output, which must be small enough for the pipe's buffer.
      *
      * @throws IOException if the program is missing, fails, or runs for five minutes
      */

@@ -27,13 +27,13 @@ final class Progress {
         return new Progress(new PrintStream(OutputStream.nullOutputStream()), false, 1);
     }
 
-    /** Starts the next step. */
+    /** Advances the progress bar to the next step, and shows its title. */
     void next(String title) {
         step++;
         again(title);
     }
 
-    /** Restarts the current step. */
+    /** Shows a new title and resets the progress of the current step, without advancing to the next step. */
     void again(String title) {
         this.title = title;
         drawnMs = 0;

@@ -7,10 +7,10 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Waits until the disk is idle.
+ * Waits until the kernel has written back its dirty pages.
  *
- * <p>A broker that never syncs leaves its data to the kernel, which writes it back seconds later. That would delay the
- * syncs of the other broker in its turn. So every measured step begins on a disk without pending writes.
+ * <p>A broker that never calls fsync leaves its data in the page cache, and the kernel writes it seconds later. That
+ * would slow down the fsyncs of the next broker to be measured, so each measurement waits for an idle disk first.
  */
 final class QuietDisk {
 

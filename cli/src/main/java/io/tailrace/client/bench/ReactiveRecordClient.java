@@ -20,7 +20,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** The reactive client of this project. */
+/** The {@link RecordClient} that uses Tailrace's reactive client. */
 final class ReactiveRecordClient implements RecordClient {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(5);

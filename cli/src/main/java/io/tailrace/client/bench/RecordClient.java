@@ -7,7 +7,7 @@ interface RecordClient extends AutoCloseable {
     /** Writes the records, with as many in flight as the client allows. */
     void write(String topic, int records, byte[] value) throws Exception;
 
-    /** Writes one record without lingering. */
+    /** Writes one record without waiting for a batch to fill, and blocks until it is acknowledged. */
     void writeOne(String topic, byte[] value) throws Exception;
 
     /** Reads all partitions from the beginning. */

@@ -64,7 +64,7 @@ public final class Report {
         return estimate.hasInterval() ? json.put("low", estimate.low()).put("high", estimate.high()) : json;
     }
 
-    /** Formats a ratio, with its interval if it has one. */
+    /** Formats a ratio, followed by its confidence interval if there are enough samples for one. */
     static String ratio(Estimate ratio) {
         if (!Double.isFinite(ratio.median())) {
             return "–";
@@ -73,7 +73,7 @@ public final class Report {
         return String.format(Locale.ROOT, format, ratio.median(), ratio.low(), ratio.high());
     }
 
-    /** Formats about three significant digits without an exponent, or a dash for a missing value. */
+    /** Formats a number with about three significant digits and no exponent. Formats NaN as a dash. */
     public static String number(double value) {
         if (Double.isNaN(value)) {
             return "–";

@@ -6,12 +6,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Stops a broker with many written partitions, cleanly or by {@code kill -9}, and restarts it on its data. It measures
- * from the start command until the first response, and until every partition reports the acknowledged end offset. Only
- * for targets that name a {@link Target#startCommand}.
+ * Measures the restart of a broker that has many partitions with data, after a clean stop or {@code kill -9}.
+ *
+ * <p>It reports the time from the start command to the first response, and to the moment when every partition returns
+ * its acknowledged end offset. The target must have a {@link Target#startCommand}.
  *
  * @param partitionCount the number of partitions of the test topic
- * @param recordsEach how many records of 100 bytes each partition gets
+ * @param recordsEach the number of 100-byte records in each partition
  * @param killed whether the broker is stopped by {@code kill -9}
  */
 record RestartWorkload(String name, int partitionCount, int recordsEach, boolean killed) implements Workload.OneShot {
@@ -45,7 +46,10 @@ record RestartWorkload(String name, int partitionCount, int recordsEach, boolean
         return found;
     }
 
-    /** Starts on empty storage, writes to every partition, and stops the broker. */
+    /**
+     * Starts the broker on empty storage, writes to every partition of a new topic, stops the broker, and returns the
+     * topic's name.
+     */
     private String fill(Target target, Progress progress, List<Measure> found) throws Exception {
         StartedBroker broker = StartedBroker.start(target, false);
         boolean ended = false;

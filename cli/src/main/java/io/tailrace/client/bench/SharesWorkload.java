@@ -21,8 +21,8 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
- * Measures a share group that reads one partition to its end. The first records are not measured, so that members can
- * join and the broker warms up.
+ * Measures the throughput of a share group that reads one partition to its end. The first records are not measured, to
+ * give the members time to join and the broker time to warm up.
  *
  * @param members the number of concurrent members
  * @param records the number of measured records; a quarter as many are read as warm-up
@@ -39,7 +39,7 @@ record SharesWorkload(int members, int records) implements Workload.OneShot {
         return "shares";
     }
 
-    /** Apache Kafka has had share groups since 4.2. */
+    /** Returns true if the broker has share groups, as Apache Kafka does since 4.2. */
     @Override
     public boolean canRunOn(Target target) throws Exception {
         try (Admin admin = Clients.admin(target)) {

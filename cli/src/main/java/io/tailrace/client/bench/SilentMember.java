@@ -33,7 +33,7 @@ final class SilentMember extends Thread {
         this.topic = topic;
     }
 
-    /** Returns the number of partitions that it has confirmed to the broker. */
+    /** Returns the number of assigned partitions that this member has acknowledged in its heartbeats. */
     int held() {
         return held;
     }
@@ -51,7 +51,7 @@ final class SilentMember extends Thread {
             socket.findCoordinator(groupId);
             report();
         } catch (InterruptedException end) {
-            // vanish() interrupted the thread.
+            // vanish() has interrupted this thread to stop it.
         } catch (IOException e) {
             throw new IllegalStateException(e);
         }
@@ -73,7 +73,7 @@ final class SilentMember extends Thread {
                 held = owned.stream().mapToInt(each -> each.partitions().size()).sum();
                 if (response.assignment() != null) {
                     owned = owned(response.assignment());
-                    continue; // confirm the new assignment at once
+                    continue; // send the next heartbeat at once, to acknowledge the new assignment
                 }
             }
             Thread.sleep(Math.max(100, response.heartbeatIntervalMs()));

@@ -12,13 +12,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A broker started with {@link Target#startCommand}. The environment variable {@code KEEP} is 1 if the command must
- * reuse the previous storage, and unset for empty storage.
+ * A broker process that was started with {@link Target#startCommand}. The command gets the environment variable
+ * {@code KEEP=1} if it must reuse the previous data; otherwise it must start on empty storage.
  */
 public final class StartedBroker implements AutoCloseable {
 
     private static final long TIMEOUT_S = 180;
-    /** ApiVersions v0: key 18, version 0, correlation id 1, client id null. */
+    /** An encoded ApiVersions request: API key 18, version 0, correlation id 1, no client id. */
     private static final byte[] API_VERSIONS = {0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, -1, -1};
 
     /** The brokers that have not been stopped yet. */
@@ -34,7 +34,10 @@ public final class StartedBroker implements AutoCloseable {
         this.pid = pid;
     }
 
-    /** Runs the start command, and returns after it has printed the pid. */
+    /**
+     * Runs the target's start command, and returns once that has printed the broker's pid. The broker may not be ready
+     * yet.
+     */
     public static StartedBroker start(Target target, boolean keep) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(
                         "sh", "-c", target.startCommand().orElseThrow())
@@ -61,7 +64,7 @@ public final class StartedBroker implements AutoCloseable {
         return ProcessStats.read(pid);
     }
 
-    /** Returns the seconds since the command was run. */
+    /** Returns the seconds that have elapsed since the start command was run. */
     double wallS() {
         return (System.nanoTime() - startNs) / 1e9;
     }
@@ -91,11 +94,11 @@ public final class StartedBroker implements AutoCloseable {
             DataInputStream in = new DataInputStream(socket.getInputStream());
             return in.readInt() > 0 && in.readInt() == 1;
         } catch (IOException e) {
-            return false; // not up yet
+            return false; // the broker is not listening yet
         }
     }
 
-    /** Kills all brokers that are still running, as after an interrupt, and waits for them to exit. */
+    /** Kills all brokers that are still running, for example after Ctrl-C, and waits for them to exit. */
     public static void killAll() {
         RUNNING.forEach(broker -> ProcessHandle.of(broker.pid).ifPresent(ProcessHandle::destroyForcibly));
         RUNNING.forEach(StartedBroker::close);

@@ -21,10 +21,11 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link SteadyWorkload} on one target. Its clients stay connected for all rounds.
+ * Runs a {@link SteadyWorkload} against one broker. Its clients stay connected for all rounds.
  *
  * <p>The load is open-loop: record {@code n} is due at {@code start + n / rate}, and its latency counts from that time,
- * not from the actual send. So a pause is charged to every record that it delayed (no coordinated omission).
+ * not from the actual send. So a stall of the broker shows in the latency of every record that it delayed, which avoids
+ * coordinated omission.
  */
 final class SteadySession implements Workload.Session {
 
@@ -116,7 +117,7 @@ final class SteadySession implements Workload.Session {
 
     private void produce(Progress progress) {
         SteadyWorkload.Pace pace = workload.pace();
-        // A producer copies the key and the value before send returns.
+        // The two buffers can be reused, because the producer copies key and value before send() returns.
         ByteBuffer key = ByteBuffer.allocate(Integer.BYTES);
         ByteBuffer value = ByteBuffer.allocate(load.recordBytes());
         random.nextBytes(value.array());
@@ -150,7 +151,7 @@ final class SteadySession implements Workload.Session {
         });
     }
 
-    /** Waits until every record is acknowledged, and every consumer has it. */
+    /** Waits until every record has been acknowledged to its producer and received by every consumer. */
     private void drain() throws IOException, InterruptedException {
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(DRAIN_TIMEOUT_S);
         while (acknowledged.get() < sent || delivered.get() < sent * load.consumers()) {

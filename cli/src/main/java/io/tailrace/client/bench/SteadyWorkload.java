@@ -4,13 +4,13 @@ package io.tailrace.client.bench;
 import java.util.Map;
 
 /**
- * Stock producers write at a fixed rate with {@code acks=all}, and each consumer reads every record. All targets get the
- * same records at the same times, so their costs and latencies are comparable.
+ * A workload in which standard Kafka producers write at a fixed rate with {@code acks=all}, and each consumer reads
+ * every record. All targets get the same records at the same times, so their costs and latencies are comparable.
  *
  * @param name the prefix of the measures' names
  * @param replicas the replication factor, or {@link #ALL_NODES}
  * @param topic the topic's settings
- * @param backlogMb the size of the {@link Backlog} that another consumer replays meanwhile, or 0
+ * @param backlogMb the size of the {@link Backlog} that another consumer replays meanwhile, in MB; 0 for none
  */
 record SteadyWorkload(String name, Load load, Pace pace, int replicas, Map<String, String> topic, int backlogMb)
         implements Workload {
@@ -19,22 +19,26 @@ record SteadyWorkload(String name, Load load, Pace pace, int replicas, Map<Strin
     static final int ALL_NODES = 0;
 
     /**
-     * The clients and their records.
+     * The number of clients and partitions in the workload, and the shape of its records.
      *
-     * @param keyed true if records have random keys, which scatter them; otherwise a producer fills one batch at a time
+     * @param keyed true if records have random keys, which spread them over all partitions; otherwise a producer fills
+     *     one partition's batch at a time
      */
     record Load(int producers, int consumers, int partitions, int recordBytes, boolean keyed, int lingerMs) {}
 
     /**
-     * The rate and the duration of the load. A turn is the time for which one target is loaded in a round.
+     * The rate and the duration of the load. In each round, each broker gets the load for one period, called its turn.
      *
      * @param ratePerS the records per second of all producers together
-     * @param leadInS the seconds at the start of each turn whose latencies do not count
-     * @param seconds the seconds of a turn after that
+     * @param leadInS the seconds at the start of each turn in which latencies are not recorded
+     * @param seconds the remaining, measured seconds of a turn
      */
     record Pace(double ratePerS, int leadInS, int seconds, int rounds, int warmUpRounds) {
 
-        /** Returns a pace of many one-second rounds, in which the targets alternate quickly. */
+        /**
+         * Returns the settings for 30 warm-up and 40 measured rounds at the given rate. Each broker is loaded for only
+         * one second per round, so the brokers alternate quickly.
+         */
         static Pace paired(double ratePerS) {
             return new Pace(Math.max(1, ratePerS), 0, 1, 40, 30);
         }

@@ -11,10 +11,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Defines the workloads.
+ * Defines the benchmark's workloads.
  *
- * <p>Workloads that compare equal durability set {@code flush.messages}. The others use each broker's default, with
- * which Tailrace syncs every batch and Apache Kafka none.
+ * <p>Some workloads set {@code flush.messages}, to compare brokers at equal durability. The others use each broker's
+ * default: Tailrace then syncs every batch to disk, and Apache Kafka syncs none.
  */
 public final class Suite {
 
@@ -34,10 +34,12 @@ public final class Suite {
     private static final int REPLICAS = 3;
     private static final Map<String, String> NEVER_SYNC = Map.of("flush.messages", Long.toString(Long.MAX_VALUE));
     private static final Map<String, String> ALWAYS_SYNC = Map.of("flush.messages", "1");
-    /** The number of records in a 64 KiB batch. Runs of this length per partition keep the batches full. */
-    private static final int RUN_1K = 60;
+    /**
+     * The number of consecutive 1 KiB records that the producer sends to one partition. That many fill a 64 KiB batch.
+     */
+    private static final int RECORDS_PER_BATCH_1K = 60;
 
-    private static final int RUN_100 = 560;
+    private static final int RECORDS_PER_BATCH_100B = 560;
 
     static final String FLOOD = "flood";
     static final String RETENTION = "retention";
@@ -55,14 +57,14 @@ public final class Suite {
         return all(1).keySet();
     }
 
-    /** Returns the default workloads for brokers that the bench starts. */
+    /** Returns the workloads that run by default when the benchmark starts the brokers itself. */
     public static List<String> forOwnBrokers() {
         return List.of("bulk", "services", "quiet", FLOOD, "memory");
     }
 
     /**
-     * Returns the default workloads for brokers that are already running. The {@linkplain Workload#isPaired paired}
-     * ones take long, so they run only if they are named.
+     * Returns the workloads that run by default against brokers that are already running. This excludes the
+     * {@linkplain Workload#isPaired paired} workloads, because they take long.
      */
     public static List<String> forRunningBrokers() {
         return all(1).entrySet().stream()
@@ -71,7 +73,7 @@ public final class Suite {
                 .toList();
     }
 
-    /** @param names workload names or prefixes; {@code groups} selects every {@code groups.*} */
+    /** Creates the workloads with the given names. A prefix such as {@code groups} selects all of {@code groups.*}. */
     static List<Workload> of(List<String> names, double scale) {
         Map<String, Supplier<Workload>> all = all(scale);
         List<Workload> chosen = new ArrayList<>();
@@ -91,10 +93,11 @@ public final class Suite {
     }
 
     /**
-     * Returns the workload that warms up a broker's JIT compiler; its results are discarded. It uses small batches,
-     * because the compiler counts calls, not bytes. For the same reason it is not scaled.
+     * Returns the workload that warms up a broker's JIT compiler; its results are discarded. The compiler reacts to the
+     * number of calls, not bytes, so this workload uses small batches, and ignores {@code --scale}.
      *
-     * @param workloads the workloads that follow. If one of them replicates, the warm-up does too, with 100,000 batches
+     * @param workloads the workloads that follow. If one of them uses replication, the warm-up replicates 100,000
+     *     batches too
      */
     static Workload.OneShot warmUp(List<Workload> workloads) {
         if (workloads.stream().anyMatch(workload -> workload.nodes() > 1)) {
@@ -110,23 +113,31 @@ public final class Suite {
         all.put("restart", () -> new RestartWorkload("restart.5000", 5000, 1, false));
         all.put(
                 "1k",
-                () -> new ProduceWorkload("1k", 12, 1024, records(2_000_000, scale), RUN_1K, TUNED, NEVER_SYNC, true));
+                () -> new ProduceWorkload(
+                        "1k", 12, 1024, records(2_000_000, scale), RECORDS_PER_BATCH_1K, TUNED, NEVER_SYNC, true));
         all.put(
                 "100b",
                 () -> new ProduceWorkload(
-                        "100b", 12, 100, records(8_000_000, scale), RUN_100, TUNED, NEVER_SYNC, true));
+                        "100b", 12, 100, records(8_000_000, scale), RECORDS_PER_BATCH_100B, TUNED, NEVER_SYNC, true));
         all.put(
                 "sync",
                 () -> new ProduceWorkload(
-                        "sync", 12, 1024, records(1_000_000, scale), RUN_1K, TUNED, ALWAYS_SYNC, false));
+                        "sync", 12, 1024, records(1_000_000, scale), RECORDS_PER_BATCH_1K, TUNED, ALWAYS_SYNC, false));
         all.put(
                 "stock.1k",
                 () -> new ProduceWorkload(
-                        "stock.1k", 12, 1024, records(2_000_000, scale), RUN_1K, TUNED, Map.of(), false));
+                        "stock.1k", 12, 1024, records(2_000_000, scale), RECORDS_PER_BATCH_1K, TUNED, Map.of(), false));
         all.put(
                 "stock.100b",
                 () -> new ProduceWorkload(
-                        "stock.100b", 12, 100, records(8_000_000, scale), RUN_100, TUNED, Map.of(), false));
+                        "stock.100b",
+                        12,
+                        100,
+                        records(8_000_000, scale),
+                        RECORDS_PER_BATCH_100B,
+                        TUNED,
+                        Map.of(),
+                        false));
         all.put("latency", () -> latency("r1000", 3, scale, 1, Map.of()));
         all.put("unsynced.latency", () -> latency("unsynced", 3, scale, 1, NEVER_SYNC));
         all.put(
@@ -147,7 +158,7 @@ public final class Suite {
                         12,
                         1024,
                         records(500_000, scale),
-                        RUN_1K,
+                        RECORDS_PER_BATCH_1K,
                         REPLICATED,
                         REPLICAS,
                         Map.of(),
@@ -176,7 +187,7 @@ public final class Suite {
         return new SteadyWorkload("latency." + name, new Load(1, 1, 1, 1024, false, 0), pace, replicas, topic, 0);
     }
 
-    /** Returns the settings of a topic whose partitions keep one full segment. */
+    /** Returns topic settings with which retention keeps about one segment of the given size per partition. */
     static Map<String, String> retention(int segmentBytes) {
         String bytes = Integer.toString(segmentBytes);
         return Map.of("segment.bytes", bytes, "retention.bytes", bytes, "file.delete.delay.ms", "0");

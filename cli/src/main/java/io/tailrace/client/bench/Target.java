@@ -9,11 +9,11 @@ import java.util.Optional;
 /**
  * A broker or cluster under test.
  *
- * @param name the column heading
+ * @param name the broker's name in the report
  * @param bootstrap the {@code host:port} of each broker, separated by commas
  * @param pids the local process ids, in the same order; if empty, CPU and memory are not measured
- * @param startCommand a shell command that starts the broker in the background and prints its pid last. It uses empty
- *     storage unless {@code KEEP} is 1. Empty if the bench cannot start the broker
+ * @param startCommand a shell command that starts the broker in the background and prints its pid last. It must use
+ *     empty storage unless the environment variable {@code KEEP} is 1. Empty if the bench cannot start the broker
  * @param clientSettings settings that every client needs, such as those for TLS
  * @param folders the folders that contain the nodes' data, if they are known
  */
@@ -35,7 +35,10 @@ public record Target(
         this(name, bootstrap, pids, startCommand, Map.of(), List.of());
     }
 
-    /** Returns the replication factor of workloads that run on one node and on clusters. */
+    /**
+     * Returns the replication factor for workloads that adapt to the cluster's size: one replica per node, at most
+     * three.
+     */
     int replicas() {
         return Math.min(3, nodes());
     }
@@ -45,12 +48,12 @@ public record Target(
         return pids.stream().findFirst();
     }
 
-    /** Returns the number of bootstrap addresses. */
+    /** Returns the number of nodes, which is taken from the number of bootstrap addresses. */
     public int nodes() {
         return bootstrap.split(",", -1).length;
     }
 
-    /** Returns the combined usage of the processes, if they are known. */
+    /** Returns the combined resource usage of all broker processes, or empty if their process ids are unknown. */
     public Optional<ProcessStats> stats() {
         return pids.stream().map(ProcessStats::read).reduce(ProcessStats::plus);
     }

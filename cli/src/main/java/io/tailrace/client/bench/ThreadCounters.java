@@ -12,22 +12,22 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A snapshot of the counters that Linux keeps for each thread (proc(5)). Their resolution suits rounds of a second; the
- * times of a whole process advance in steps of 10 ms.
+ * A snapshot of the counters that Linux keeps for each thread (proc(5)). They are precise enough for one-second rounds,
+ * unlike the CPU time of a whole process, which advances in steps of 10 ms.
  *
- * <p>A thread that ends between two snapshots is missing from their difference.
+ * <p>The work of a thread that exits between two snapshots is not counted.
  *
- * @param threads the counters by the thread's directory in {@code /proc}
+ * @param threads the counters, keyed by the thread's directory in {@code /proc}
  */
 record ThreadCounters(Map<Path, Counts> threads) {
 
     private static final Path PROC = Path.of("/proc");
 
     /**
-     * The counters of one or more threads. Of a thread of HotSpot's compilers, only the time is counted.
+     * The counters of one or more threads. JIT compiler threads contribute only to {@code jitNs}.
      *
-     * @param cpuNs the time on a CPU, without the compilers
-     * @param jitNs the compilers' time on a CPU
+     * @param cpuNs the CPU time, excluding JIT compiler threads
+     * @param jitNs the CPU time of the JIT compiler threads
      * @param switches voluntary and involuntary context switches
      * @param reads calls of read(2) and its variants, which do not include recv(2)
      * @param writes calls of write(2) and its variants, which do not include send(2)
@@ -59,14 +59,18 @@ record ThreadCounters(Map<Path, Counts> threads) {
         return new ThreadCounters(threads);
     }
 
-    /** Reads the CPU time of the kernel's threads, which are the children of kthreadd. A container sees none. */
+    /**
+     * Reads the CPU time of the kernel threads, which are the children of kthreadd. The result is empty in a container,
+     * which cannot see them.
+     */
     static ThreadCounters ofKernel() throws IOException {
         Map<Path, Counts> threads = new HashMap<>();
         if (text(PROC.resolve("2/comm")).strip().equals("kthreadd")) {
             try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROC, "[0-9]*")) {
                 for (Path process : processes) {
                     String stat = text(process.resolve("stat"));
-                    // The name is followed by the state, which is one letter, and the parent's id.
+                    // Check that the parent's pid is 2 (kthreadd). In the stat line, it follows the name in parentheses
+                    // and a one-letter state.
                     if (stat.startsWith(" 2 ", stat.lastIndexOf(')') + 3)) {
                         cpuNs(process).ifPresent(cpuNs -> threads.put(process, new Counts(cpuNs, 0, 0, 0, 0)));
                     }
@@ -76,7 +80,7 @@ record ThreadCounters(Map<Path, Counts> threads) {
         return new ThreadCounters(threads);
     }
 
-    /** Returns what all threads have used since an earlier snapshot. */
+    /** Returns the increase of the counters since an earlier snapshot, summed over all threads. */
     Counts since(ThreadCounters before) {
         Counts sum = Counts.ZERO;
         for (Map.Entry<Path, Counts> thread : threads.entrySet()) {
@@ -113,7 +117,7 @@ record ThreadCounters(Map<Path, Counts> threads) {
                         .strip());
     }
 
-    /** Returns a file's text, or an empty string if its thread has ended or belongs to another user. */
+    /** Reads a file in {@code /proc}. Returns an empty string if the thread has exited or belongs to another user. */
     private static String text(Path file) {
         try {
             return Files.readString(file, StandardCharsets.ISO_8859_1);

@@ -19,7 +19,10 @@ import java.util.TreeMap;
  */
 public record ThreadTimes(Map<String, Double> seconds) {
 
-    /** Maps thread name prefixes to kinds. Linux keeps only 15 characters of a name. */
+    /**
+     * Maps the prefix of a thread's name to the category under which it is reported. Linux truncates thread names to 15
+     * characters.
+     */
     private static final Map<String, String> KINDS = Map.of(
             "vert.x-eventloo", "event_loops",
             "tailrace-log-", "log_shards",
@@ -33,7 +36,7 @@ public record ThreadTimes(Map<String, Double> seconds) {
     private static final String OTHER = "other";
     private static final double TICKS_PER_S = 100;
 
-    /** Reads the times of the live threads. Throws if there is no such process. */
+    /** Reads the CPU times of the process's live threads. Throws if there is no such process. */
     public static ThreadTimes read(long pid) {
         Map<String, Double> seconds = new TreeMap<>();
         try (DirectoryStream<Path> tasks = Files.newDirectoryStream(Path.of("/proc", Long.toString(pid), "task"))) {
@@ -68,7 +71,7 @@ public record ThreadTimes(Map<String, Double> seconds) {
     }
 
     /**
-     * Returns the usage since {@code before}, in percent of one core.
+     * Returns the CPU usage of each kind of thread since {@code before}, in percent of one core.
      *
      * @param prefix the prefix of the measures' names
      */

@@ -63,7 +63,10 @@ record TransactionsWorkload(int producers, int transactions, int records) implem
         }
     }
 
-    /** Each free producer takes the next transaction, so that all end together. */
+    /**
+     * Commits {@code count} transactions with all producers. Each producer starts the next one as soon as it is free,
+     * so all finish at about the same time.
+     */
     private void commit(
             ExecutorService threads,
             List<KafkaProducer<byte[], byte[]>> clients,

@@ -11,12 +11,13 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Measures a target's CPU time, system calls and disk operations per record. It measures nothing if the target's
- * processes are unknown.
+ * Measures a broker's CPU time, system calls and disk operations per record. It measures nothing if the broker's
+ * process ids are unknown.
  *
- * <p>The target's threads are counted over the whole round, so work that it defers until after its turn is included.
- * Kernel threads and disks serve all targets, so they are counted only during this target's turn. A turn ends with a
- * sync, so a broker that leaves its writes to the kernel pays for them too, and does not delay the next target.
+ * <p>The broker's own threads are counted over the whole round, which includes work that it defers until another broker
+ * is being loaded. Kernel threads and disks are shared, so they are counted only while this broker is loaded. That
+ * period ends with a sync of the file systems. So a broker that leaves its writes in the page cache is charged for them
+ * too, and does not slow down the next broker.
  */
 final class UsageMeter {
 
@@ -32,12 +33,12 @@ final class UsageMeter {
     private long totalCpuNs;
     private long totalRecords;
 
-    /** The load that runs on one target in one round. */
+    /** The load that is applied to one broker in one round of the benchmark. */
     interface Turn {
         void run() throws Exception;
     }
 
-    /** @param prefix the prefix of the measures' names */
+    /** @param prefix the text with which the names of all reported measures begin */
     UsageMeter(Target target, String prefix) throws IOException {
         this.target = target;
         this.prefix = prefix;
@@ -67,7 +68,9 @@ final class UsageMeter {
         }
     }
 
-    /** Returns the round's usage per record, and begins the next round. */
+    /**
+     * Returns the resource usage per record in the round that has just ended, and starts counting for the next round.
+     */
     List<Measure> endRound(long records, boolean counts) throws IOException {
         ThreadCounters now = threads();
         ThreadCounters.Counts used = now.since(roundStart);
@@ -112,7 +115,10 @@ final class UsageMeter {
                 : diskOperations(Files.readAllLines(DISK_STATS), devices);
     }
 
-    /** Sums the completed reads and writes of the devices. Returns empty if none of them is a block device. */
+    /**
+     * Sums the completed reads and writes of the given devices in the lines of {@code /proc/diskstats}. Returns empty
+     * if none of the devices is listed there.
+     */
     static OptionalLong diskOperations(List<String> diskStats, Set<String> devices) {
         return diskStats.stream()
                 .map(line -> line.strip().split(" +"))
@@ -121,7 +127,7 @@ final class UsageMeter {
                 .reduce(Long::sum);
     }
 
-    /** Decodes a device number, as major(3) and minor(3) do. */
+    /** Formats a Linux device number as {@code major:minor}, decoding it as major(3) and minor(3) do. */
     static String majorAndMinor(long device) {
         return ((device >> 8) & 0xfff) + ":" + ((device & 0xff) | ((device >> 12) & 0xfff00));
     }

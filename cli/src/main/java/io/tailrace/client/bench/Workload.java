@@ -6,10 +6,10 @@ import java.util.List;
 /** A benchmark that runs identically on every broker. It deletes the topics that it creates. */
 interface Workload {
 
-    /** Returns a short, stable name, which is part of the names of its measures. */
+    /** Returns the workload's short, stable name, which is also part of the names of its measures. */
     String name();
 
-    /** Returns true if the workload starts the broker itself, so none may be running. */
+    /** Returns true if the workload starts the broker itself, so the broker must not be running before. */
     default boolean startsBroker() {
         return false;
     }
@@ -40,23 +40,23 @@ interface Workload {
     }
 
     /**
-     * Returns true if the workload alternates between the targets in many short rounds. Other load on the machine then
-     * affects all targets alike, and cancels in their ratios.
+     * Returns true if this is a paired workload: one that alternates between the brokers in many short rounds. Other
+     * load on the machine then affects all brokers alike, and does not distort their ratios.
      */
     default boolean isPaired() {
         return warmUpRounds() > 0;
     }
 
-    /** Creates the topics and clients that last for all rounds on a target. */
+    /** Prepares the workload on one broker, by creating the topics and clients that all rounds use. */
     Session open(Target target) throws Exception;
 
     /**
-     * The state of the workload on one target. In each round, {@link #turn} is called on all sessions before
-     * {@link #endRound} is called on any.
+     * The workload's topics, clients and results for one broker. In each round, {@link #turn} is called on the sessions
+     * of all brokers before {@link #endRound} is called on any.
      */
     interface Session {
 
-        /** Loads the target, and blocks until it has done all the work. */
+        /** Applies one round's load to the broker, and blocks until the broker has processed all of it. */
         void turn(Progress progress) throws Exception;
 
         /**
@@ -66,7 +66,10 @@ interface Workload {
          */
         List<Measure> endRound(boolean counts) throws Exception;
 
-        /** Returns the measures over all rounds that count, such as rare delays that a median would hide. */
+        /**
+         * Returns the measures over all rounds that were not discarded, such as tail latencies that a median of the
+         * rounds would hide.
+         */
         default List<Measure> totals() throws Exception {
             return List.of();
         }
@@ -74,10 +77,10 @@ interface Workload {
         default void close() throws Exception {}
     }
 
-    /** A workload that keeps no topics or clients between rounds. */
+    /** A workload that sets up everything anew in each round, and keeps no topics or clients between rounds. */
     interface OneShot extends Workload {
 
-        /** Runs once, blocking, and returns the measures in a stable order. */
+        /** Runs the workload once, blocks until it has finished, and returns its measures in a stable order. */
         List<Measure> run(Target target, Progress progress) throws Exception;
 
         @Override

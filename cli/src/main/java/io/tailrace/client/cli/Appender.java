@@ -44,8 +44,8 @@ final class Appender {
     private final Map<Integer, List<SimpleRecord>> batches = new TreeMap<>();
 
     /**
-     * The reduced number of records per batch, for each partition that has rejected a batch as too large. It must not
-     * change while a batch is in flight.
+     * The maximum number of records per batch, for each partition that has rejected a batch as too large. A limit must
+     * not change while a batch is in flight, because a retry must resend the same records.
      */
     private final Map<Integer, Integer> maxBatchRecords = new HashMap<>();
 
@@ -155,7 +155,10 @@ final class Appender {
         }
     }
 
-    /** Collects a failure, so that one partition does not block the others. */
+    /**
+     * Runs the work for one partition, and adds its failure to the list instead of throwing it, so that the other
+     * partitions are still processed.
+     */
     private static void collect(List<CommandException> failures, Runnable work) {
         try {
             work.run();
@@ -173,7 +176,10 @@ final class Appender {
                 next(partition).toArray(new SimpleRecord[0]));
     }
 
-    /** Returns the partition's next batch, which stays the same until it is acknowledged or split. */
+    /**
+     * Returns the records of the partition's next batch. Retries get the same records until the batch is acknowledged,
+     * or is halved because it was too large.
+     */
     private List<SimpleRecord> next(int partition) {
         List<SimpleRecord> waiting = batches.getOrDefault(partition, List.of());
         return waiting.subList(0, Math.min(waiting.size(), maxBatchRecords.getOrDefault(partition, Integer.MAX_VALUE)));
@@ -205,7 +211,7 @@ final class Appender {
             default -> {
                 CommandException error =
                         CommandException.refused("topic " + topic, answer.errorCode(), answer.errorMessage());
-                if (error.isPassing()) {
+                if (error.isRetriable()) {
                     throw error;
                 }
                 reject(partition, error);
@@ -213,7 +219,10 @@ final class Appender {
         }
     }
 
-    /** Drops the partition's records. {@link #send} throws after the other partitions are written. */
+    /**
+     * Discards the buffered records of a partition that has failed permanently. {@link #send} throws the failure after
+     * it has written the other partitions.
+     */
     private void reject(int partition, CommandException reason) {
         batches.remove(partition);
         rejected = rejected == null ? reason : rejected;

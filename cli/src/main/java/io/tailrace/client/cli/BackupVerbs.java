@@ -35,11 +35,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class BackupVerbs {
 
-    private static final long LOOK_NS = 250_000_000;
+    private static final long POLL_INTERVAL_NS = 250_000_000;
 
     private static final long PROGRESS_NS = TimeUnit.SECONDS.toNanos(15);
 
-    /** {@code backup verify} stops waiting if the status has a problem, and no object was read for this time. */
+    /**
+     * {@code backup verify} gives up waiting if the backup reports a problem and the verification has made no progress
+     * for this long.
+     */
     private static final long STALLED_NS = TimeUnit.SECONDS.toNanos(60);
 
     private BackupVerbs() {}
@@ -142,7 +145,7 @@ final class BackupVerbs {
                     call.err().println("Verifying: " + left + " objects left");
                     shownNs = nowNs;
                 }
-                LockSupport.parkNanos(LOOK_NS);
+                LockSupport.parkNanos(POLL_INTERVAL_NS);
                 rows = rows(cluster);
             }
             return show(call, rows);
@@ -290,7 +293,7 @@ final class BackupVerbs {
                 call.err().println("Retrying: " + problem + ". To give up, delete the topic.");
                 shown = problem;
             }
-            LockSupport.parkNanos(LOOK_NS);
+            LockSupport.parkNanos(POLL_INTERVAL_NS);
         }
         cluster.topics(List.of(topic))
                 .topics()

@@ -32,7 +32,7 @@ public final class BenchCommand {
 
     static final String DEFAULT_ADDRESS = "localhost:9092";
 
-    /** The options that apply only to brokers that the bench starts. */
+    /** The options that are valid only when the benchmark starts the brokers itself. */
     private static final List<String> OWN_OPTIONS =
             List.of("--peer", "--nodes", "--delay", "--disk", "--tls", "--option", "--logs");
 
@@ -42,7 +42,7 @@ public final class BenchCommand {
         this.call = call;
     }
 
-    /** Returns {@code bench} and {@code bench gateway}. */
+    /** Returns the definitions of the commands {@code bench} and {@code bench gateway}. */
     public static List<Verb> verbs() {
         Verb bench = new Verb(
                 "bench",
@@ -253,12 +253,12 @@ public final class BenchCommand {
     private Bench.Result run(List<Target> targets, Bench.Running running, Bench.Plan plan, Map<String, String> machine)
             throws Exception {
         Path file = call.value("--report").map(Path::of).orElse(null);
-        Bench.Follower follower = soFar -> {
+        Bench.ResultListener listener = soFar -> {
             if (file != null) {
                 Files.writeString(file, page(soFar, machine));
             }
         };
-        return Bench.run(targets, running, plan, follower, call.err(), CommandLine.isTerminal());
+        return Bench.run(targets, running, plan, listener, call.err(), CommandLine.isTerminal());
     }
 
     private String page(Bench.Result result, Map<String, String> machine) {

@@ -29,33 +29,37 @@ import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses and runs the commands of {@code tailrace}, except those that run a node or the benchmark, because these need
- * logging and an orderly exit.
+ * Parses and runs the commands of {@code tailrace}, except those that run a node or the benchmark. The caller runs
+ * those, because they need logging and an orderly exit.
  *
- * @param elsewhere the commands that this class does not run, with their descriptions for the help; hidden commands
- *     have none
+ * @param externalCommands the commands that the caller runs, each with its description for the help; a hidden command has an
+ *     empty description
  * @param version the version of Tailrace
  */
 public record CommandLine(
-        Map<String, String> elsewhere,
+        Map<String, String> externalCommands,
         Supplier<String> version,
         Map<String, String> environment,
         InputStream in,
         PrintStream out,
         PrintStream err) {
 
-    /** Creates a command line with the environment of this process. */
+    /** Creates a command-line parser that uses the environment variables of this process. */
     public CommandLine(
-            Map<String, String> elsewhere, Supplier<String> version, InputStream in, PrintStream out, PrintStream err) {
-        this(elsewhere, version, System.getenv(), in, out, err);
+            Map<String, String> externalCommands,
+            Supplier<String> version,
+            InputStream in,
+            PrintStream out,
+            PrintStream err) {
+        this(externalCommands, version, System.getenv(), in, out, err);
     }
 
     public static final int FAILED = 1;
     public static final int MISUSED = 2;
 
     /**
-     * The first words of all commands, in the order in which a new user needs them. Their subcommands are created on
-     * demand, because most runs need only one.
+     * The top-level commands, in the order in which the help lists them. Only their names are kept here: the
+     * definitions are created on demand, because most invocations need only one.
      */
     private static final List<String> SUBJECTS = List.of(
             "topics",
@@ -78,8 +82,8 @@ public record CommandLine(
             "demo");
 
     /**
-     * Returns the commands that begin with this word. It also accepts the word's spelling in other tools, such as
-     * {@code topic}.
+     * Returns the definitions of a top-level command and its subcommands. It also accepts other tools' spellings of the
+     * name, such as {@code topic} for {@code topics}.
      */
     private static List<Verb> verbs(String subject) {
         return switch (subject) {
@@ -117,7 +121,10 @@ public record CommandLine(
         return SUBJECTS.stream().flatMap(subject -> verbs(subject).stream()).toList();
     }
 
-    /** Runs a command and returns its exit code: 0 done, 1 failed, 2 wrong usage. Returns nothing for a command of {@link #elsewhere}. */
+    /**
+     * Runs a command and returns its exit code: 0 for success, 1 for a failure, 2 for wrong usage. Returns empty if the
+     * command is one that the caller must run (see {@link #externalCommands}).
+     */
     public OptionalInt run(String... typed) {
         try {
             List<String> words = List.of(typed);
@@ -157,7 +164,7 @@ public record CommandLine(
         }
         List<Verb> verbs = ours(words);
         if (verbs.isEmpty()) {
-            if (elsewhere.containsKey(subject)) {
+            if (externalCommands.containsKey(subject)) {
                 return OptionalInt.empty();
             }
             throw unknown(subject);
@@ -185,7 +192,10 @@ public record CommandLine(
         return Json.text(object);
     }
 
-    /** Returns the environment. If {@code --login} lacks a password, asks for it on the terminal, once for the whole command. */
+    /**
+     * Returns the environment variables for the command. If {@code --login} has no password, it prompts for one and
+     * adds it as a variable, so that the user is asked only once.
+     */
     private Map<String, String> withPassword(Parser.Parsed parsed) {
         List<String> logins = parsed.options().getOrDefault("--login", List.of());
         if (logins.isEmpty() || logins.getLast().contains(":") || environment.containsKey(Server.PASSWORD)) {
@@ -198,14 +208,15 @@ public record CommandLine(
     }
 
     /**
-     * Returns the commands that begin with the first typed word, or none if that command runs {@link #elsewhere}. If
-     * the second word names a subcommand of this class, it runs here in any case.
+     * Returns the definitions for the top-level command that the user has typed, or none if the caller runs that
+     * command. A subcommand that is defined here, such as {@code restore topic}, runs here even if the caller owns its
+     * first word.
      */
     private List<Verb> ours(List<String> words) {
         List<Verb> verbs = verbs(words.get(0));
         boolean isNamed = words.size() > 1
                 && verbs.stream().anyMatch(verb -> verb.second().equals(words.get(1)));
-        return elsewhere.containsKey(words.get(0)) && !isNamed ? List.of() : verbs;
+        return externalCommands.containsKey(words.get(0)) && !isNamed ? List.of() : verbs;
     }
 
     private OptionalInt help(List<String> about) {
@@ -215,7 +226,7 @@ public record CommandLine(
         }
         List<Verb> verbs = ours(about);
         if (verbs.isEmpty()) {
-            if (elsewhere.containsKey(about.get(0))) {
+            if (externalCommands.containsKey(about.get(0))) {
                 return OptionalInt.empty();
             }
             throw unknown(about.get(0));
@@ -233,7 +244,7 @@ public record CommandLine(
 
     private MisuseException unknown(String subject) {
         List<String> known = new ArrayList<>(SUBJECTS);
-        known.addAll(elsewhere.keySet());
+        known.addAll(externalCommands.keySet());
         known.addAll(List.of("help", "version"));
         return new MisuseException("there is no command " + subject
                 + (List.of("cluster", "info", "metadata", "status").contains(subject)
@@ -243,7 +254,7 @@ public record CommandLine(
 
     private String overview() {
         List<String[]> rows = new ArrayList<>();
-        elsewhere.forEach((name, about) -> {
+        externalCommands.forEach((name, about) -> {
             if (!about.isEmpty()) {
                 rows.add(new String[] {name, about});
             }
@@ -292,7 +303,10 @@ public record CommandLine(
         return isTerminal() ? "\u001b[31mtailrace: " + sentence + "\u001b[0m" : "tailrace: " + sentence;
     }
 
-    /** Returns true if the launcher detected a terminal and {@code NO_COLOR} is not set. */
+    /**
+     * Returns true if the output may use colors: the launcher script has detected a terminal, and {@code NO_COLOR} is
+     * not set.
+     */
     static boolean isTerminal() {
         return Boolean.getBoolean("tailrace.terminal") && System.getenv("NO_COLOR") == null;
     }

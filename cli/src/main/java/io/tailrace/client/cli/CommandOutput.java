@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Prints the result of a successful command, as JSON if that is asked for. Each method returns exit code 0. */
+/**
+ * Prints the result of a successful command, as text or, with {@code --json}, as JSON. Each method returns the exit
+ * code 0.
+ */
 final class CommandOutput {
 
     static final Option NAMES = Option.flag("--names", "only the names, one a line");

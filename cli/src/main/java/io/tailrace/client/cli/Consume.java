@@ -33,7 +33,7 @@ final class Consume {
                                 "-f --from",
                                 "WHERE",
                                 Moment.FORMS + ", an offset (42), or a count before the end (-100); default: earliest")
-                        .elsewhere("-o --offset"),
+                        .aliases("-o --offset"),
                 Option.of("-p --partition", "N", "only this partition"),
                 Option.of("-K --key-separator", "TEXT", "print keys too, followed by this separator; \\t is a tab"),
                 Option.of(
@@ -43,7 +43,7 @@ final class Consume {
                                 + "; -f takes a template too, as in kcat"),
                 Option.flag("-d --decode", "print keys and values that name a schema as JSON"),
                 Option.of("-g --group", "NAME", "read as a member of this group, from its committed offsets"),
-                Option.of("-n --count", "N", "stop after this many records").elsewhere("-c --num --max-messages"),
+                Option.of("-n --count", "N", "stop after this many records").aliases("-c --num --max-messages"),
                 Option.flag("--from-beginning", "start at the first record (the default)"),
                 Option.flag("-e --end", "stop at the current end of the topic"),
                 Option.flag("--must-exist", "fail if the topic does not exist")));
@@ -63,7 +63,8 @@ final class Consume {
                 read(call, cluster, printer);
                 return 0;
             }
-            // Joining would auto-create the topic, even if its name is mistyped.
+            // Wait for the topic before joining the group, because joining would auto-create it even if its name is
+            // mistyped.
             if (partitions(call, cluster).isEmpty()) {
                 awaitTopic(call, cluster, printer);
             }
@@ -81,8 +82,8 @@ final class Consume {
     }
 
     /**
-     * Treats a value of {@code -f} as {@code --format} if it contains a percent sign, as in kcat, and otherwise as
-     * {@code --from}.
+     * Resolves the ambiguous option {@code -f}. A value with a percent sign means {@code --format}, as in kcat; any
+     * other value means {@code --from}.
      */
     private static TypedCommand withTemplates(TypedCommand call) {
         Map<String, List<String>> options = new HashMap<>(call.options());
@@ -97,7 +98,7 @@ final class Consume {
     private static void read(TypedCommand call, Cluster cluster, RecordPrinter printer) {
         String from = call.value("--from").orElse("earliest");
         boolean toEnd = call.has("--end");
-        Offsets.isLatest(from); // validates --from now, before waiting for the topic
+        Offsets.isLatest(from); // called only to reject an invalid --from before waiting for the topic
         while (printer.isOpen()) {
             if (partitions(call, cluster).isEmpty()) {
                 if (toEnd) {

@@ -79,7 +79,7 @@ final class Demo {
                             .select()
                             .first(count)
                             .map(tick -> data.next()));
-            // Ends when the producer finishes or any of the three fails.
+            // Block until the producer has finished, or until the producer or one of the two consumers fails.
             Uni.combine()
                     .any()
                     .of(written.replaceWithVoid(), billing, reports)

@@ -105,7 +105,11 @@ final class DemoRecords {
         return names.get(random.nextInt(names.size()));
     }
 
-    /** @param fields alternating names and values */
+    /**
+     * Returns a record whose value is a JSON object.
+     *
+     * @param fields the object's field names and values, alternating
+     */
     private static ProducerRecord<String, String> json(String topic, String key, Object... fields) {
         Map<String, Object> object = new LinkedHashMap<>();
         for (int i = 0; i < fields.length; i += 2) {

@@ -9,7 +9,7 @@ import io.tailrace.client.cli.words.Verb;
 import java.util.List;
 import java.util.Optional;
 
-/** {@code tailrace bench gateway}: many WebSockets on one gateway. */
+/** {@code tailrace bench gateway}: benchmarks one gateway with many WebSocket clients. */
 final class GatewayBenchCommand {
 
     private GatewayBenchCommand() {}

@@ -24,7 +24,10 @@ import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.record.TimestampType;
 import org.jspecify.annotations.Nullable;
 
-/** {@code tailrace get}: prints the current value of a key. It asks a node's index of keys by HTTP, and scans the topic if that fails. */
+/**
+ * {@code tailrace get}: prints the current value of a key. It queries a node's key index over HTTP, and scans the topic
+ * if that fails.
+ */
 final class Get {
 
     private static final String NAME = "the HTTP port";

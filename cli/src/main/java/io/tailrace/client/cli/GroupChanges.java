@@ -89,7 +89,11 @@ final class GroupChanges {
         }
     }
 
-    /** @param metadata the offset metadata of the partitions that have any */
+    /**
+     * Commits offsets for a group that has no active members.
+     *
+     * @param metadata the metadata to commit with the offsets, for the partitions that have any
+     */
     static void commit(
             Cluster cluster,
             int node,

@@ -18,9 +18,9 @@ import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 
 /**
- * The members of a group.
+ * A summary of a group: its state, its number of members, and their assignments.
  *
- * @param owners the client id and host of each partition's owner
+ * @param owners for each partition, the client id and host of the member that it is assigned to
  */
 record GroupMembers(String name, String state, int members, Map<TopicPartition, String> owners) {
 
@@ -29,7 +29,7 @@ record GroupMembers(String name, String state, int members, Map<TopicPartition, 
         List<String> newer = new ArrayList<>();
         List<String> classic = new ArrayList<>();
         List<String> shared = new ArrayList<>();
-        groups.forEach(group -> (ShareGroups.isOne(group)
+        groups.forEach(group -> (ShareGroups.isShareGroup(group)
                         ? shared
                         : group.groupType().equalsIgnoreCase("consumer") ? newer : classic)
                 .add(group.groupId()));

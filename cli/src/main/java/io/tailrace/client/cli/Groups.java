@@ -70,14 +70,14 @@ final class Groups {
                         cluster,
                         node,
                         mine.stream()
-                                .filter(group -> !ShareGroups.isOne(group))
+                                .filter(group -> !ShareGroups.isShareGroup(group))
                                 .map(ListedGroup::groupId)
                                 .toList()));
                 shared.putAll(ShareGroups.progress(
                         cluster,
                         node,
                         mine.stream()
-                                .filter(ShareGroups::isOne)
+                                .filter(ShareGroups::isShareGroup)
                                 .map(ListedGroup::groupId)
                                 .toList()));
             }
@@ -120,7 +120,7 @@ final class Groups {
         return all(cluster, node).stream()
                 .filter(group -> (group.protocolType().equals("consumer")
                                 || group.protocolType().isEmpty()
-                                || ShareGroups.isOne(group))
+                                || ShareGroups.isShareGroup(group))
                         && !group.groupType().equalsIgnoreCase("streams"))
                 .toList();
     }
@@ -152,7 +152,7 @@ final class Groups {
 
     static boolean isShared(Cluster cluster, int node, String name) {
         return listed(cluster, node).stream()
-                .anyMatch(group -> group.groupId().equals(name) && ShareGroups.isOne(group));
+                .anyMatch(group -> group.groupId().equals(name) && ShareGroups.isShareGroup(group));
     }
 
     /** Describes a group, or throws if it does not exist. */
@@ -169,7 +169,9 @@ final class Groups {
                 .orElseThrow(() -> missing(cluster, name));
     }
 
-    /** Returns the error for a group that does not exist, or is a share group. */
+    /**
+     * Returns the error to report when no consumer group has this name. If a share group has it, the message says so.
+     */
     static CommandException missing(Cluster cluster, String name) {
         List<String> names = new ArrayList<>();
         cluster.nodes().forEach(node -> listed(cluster, node).forEach(group -> names.add(group.groupId())));
@@ -189,7 +191,7 @@ final class Groups {
         String name = call.word(0);
         try (Cluster cluster = Server.cluster(call)) {
             int node = cluster.coordinator(name);
-            boolean isShared = ShareGroups.isOne(found(cluster, node, name));
+            boolean isShared = ShareGroups.isShareGroup(found(cluster, node, name));
             Map<TopicPartition, String> owners = known(cluster, name).owners();
             Map<TopicPartition, ShareGroups.Progress> progress = isShared
                     ? ShareGroups.progress(cluster, node, List.of(name)).getOrDefault(name, Map.of())

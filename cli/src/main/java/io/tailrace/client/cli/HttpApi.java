@@ -44,7 +44,11 @@ final class HttpApi {
     private static final int READ_TIMEOUT_MS = 30_000;
     private static final int MAX_RESPONSE_BYTES = 32 << 20;
 
-    /** @param body the parsed JSON, or null if the body is not JSON */
+    /**
+     * An HTTP response.
+     *
+     * @param body the parsed JSON, or null if the body is not JSON
+     */
     record Response(String url, int status, @Nullable Object body) {}
 
     private final String name;
@@ -54,7 +58,7 @@ final class HttpApi {
     private @Nullable String authorization;
     private @Nullable SSLSocketFactory sockets;
 
-    /** @param name what messages call the server, such as "the registry" */
+    /** @param name the server's name in error messages, such as "the registry" */
     HttpApi(String name, List<String> urls, Server server) {
         this.name = name;
         this.urls = urls;
@@ -62,7 +66,7 @@ final class HttpApi {
         this.security = new Security(properties);
     }
 
-    /** Returns the HTTP port of the first broker that reports it and responds there. */
+    /** Returns a client for the HTTP port of the first broker that advertises such a port and responds on it. */
     static HttpApi ofAnyBroker(String name, Cluster cluster, MetadataResponseData metadata, Server server) {
         CommandException failure = new CommandException("the cluster has no broker");
         for (MetadataResponseBroker broker : metadata.brokers()) {
@@ -101,7 +105,10 @@ final class HttpApi {
         return (isEncrypted ? "https://" : "http://") + new Address(broker.host(), Integer.parseInt(port));
     }
 
-    /** Checks that the port belongs to this cluster. With mapped ports or several local clusters, it may not. */
+    /**
+     * Throws unless the HTTP server belongs to the cluster with this id. With port mappings, or several clusters on one
+     * machine, the advertised port may lead to another server.
+     */
     private void checkCluster(@Nullable String clusterId) {
         Response response = send("GET", "/v1/metadata/id", null);
         if (response.status() == 401) {
@@ -121,7 +128,10 @@ final class HttpApi {
                 + "=NAME:PASSWORD, or --login NAME if the brokers use SASL");
     }
 
-    /** Tries each URL in turn, and logs in if the server asks for it. */
+    /**
+     * Sends a request to the first of the server's URLs that responds. After a 401 response, it repeats the request
+     * with credentials.
+     */
     Response send(String method, String path, @Nullable JsonObject body) {
         CommandException failure = null;
         for (String url : urls) {
@@ -141,8 +151,8 @@ final class HttpApi {
     }
 
     /**
-     * Returns the Authorization header, or null. It defaults to the brokers' login, but never sends a password over
-     * HTTP if the brokers use TLS.
+     * Returns the value of the Authorization header, or null if there are no credentials. Without HTTP credentials it
+     * uses the Kafka login, unless that would send over plain HTTP a password that the brokers receive over TLS.
      */
     private @Nullable String authorization(String url) {
         if (properties.containsKey(BEARER_TOKEN)) {
@@ -160,7 +170,7 @@ final class HttpApi {
         HttpURLConnection connection =
                 (HttpURLConnection) URI.create(url + path).toURL().openConnection();
         if (connection instanceof HttpsURLConnection encrypted) {
-            // Connections are reused only with the same factory.
+            // Keep one socket factory, because HttpsURLConnection reuses a connection only for the same factory.
             sockets = sockets == null ? security.sslContext().getSocketFactory() : sockets;
             encrypted.setSSLSocketFactory(sockets);
         }

@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class JsonRecords {
 
-    /** The accepted fields. Only the key, the value and the headers are used. */
+    /**
+     * The fields that an input object may have. Only the key, the value and the headers are used; the others are
+     * accepted so that the output of {@code consume --json} can be read back.
+     */
     private static final Set<String> FIELDS =
             Set.of("topic", "partition", "offset", "time", "timestamp", "key", "value", "headers", "decoded");
 

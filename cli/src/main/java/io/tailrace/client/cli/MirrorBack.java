@@ -33,11 +33,11 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code tailrace mirror back}: undoes a migration. It produces the records that were written here after the switch to
- * the source cluster, and moves the groups' offsets there too.
+ * {@code tailrace mirror back}: undoes a migration from a source cluster to this one. It copies the records that
+ * clients have written here since the cutover back to the source, and moves the groups' offsets there too.
  *
- * <p>It keeps no state. It compares both clusters' records after the switch, so a second run continues the first. If in
- * doubt, it writes a record twice rather than skip it.
+ * <p>It keeps no state, but compares the records that both clusters have received since the cutover. So an interrupted
+ * run can simply be repeated. If in doubt, it writes a record twice rather than skip it.
  */
 final class MirrorBack {
     private final Cluster here;
@@ -47,17 +47,20 @@ final class MirrorBack {
 
     private final List<String> leftBehind = new ArrayList<>();
 
-    /** The topics in which the source has received records after the switch that this cluster lacks. */
+    /**
+     * The topics to which producers still wrote in the source cluster after the cutover. This cluster lacks those
+     * records.
+     */
     private final Set<String> writtenAtSource = new HashSet<>();
 
     private List<ReturningGroup> groups = List.of();
 
     /**
-     * The outcome of a run.
+     * The outcome of copying back.
      *
-     * @param table a row for each partition
-     * @param sourceEnds the sum of the source's end offsets, for each topic in which the source has no record that this
-     *     cluster lacks
+     * @param table a row for each partition, for the user
+     * @param sourceEnds the sum of the source cluster's end offsets for each topic. Topics in which the source has
+     *     records that this cluster lacks are omitted
      * @param leftBehind a message for each piece of data that was not copied to the source
      */
     record Result(Table table, Map<String, Long> sourceEnds, List<String> leftBehind) {}
@@ -69,8 +72,10 @@ final class MirrorBack {
     }
 
     /**
-     * @param otherCopies the mirrored topics that are not copied back; null if the user has named the topics, in which
-     *     case no other topic is reported as left behind
+     * Copies the topics' new records and their groups' offsets back to the source cluster.
+     *
+     * @param otherCopies the mirrored topics that are not copied back. Null if the user has named the topics; other
+     *     topics are then not reported as left behind
      */
     Result run(List<String> topics, @Nullable Set<String> otherCopies) {
         if (Objects.equals(
@@ -122,7 +127,8 @@ final class MirrorBack {
     }
 
     /**
-     * Reports the topics that were created in this cluster and have records, because they are not copied to the source.
+     * Warns about non-empty topics that were created in this cluster instead of being mirrored, because their records
+     * are not copied to the source cluster.
      */
     private void findOwnTopics(List<String> topics, Set<String> otherCopies) {
         Set<String> returned = Set.copyOf(topics);
@@ -164,7 +170,10 @@ final class MirrorBack {
         return ends;
     }
 
-    /** Copies a partition's new records to the source, and returns their number. */
+    /**
+     * Copies the records that a partition has received since the cutover to the source cluster, and returns how many it
+     * copied.
+     */
     private long copy(TopicPartition partition, long start, long end, long sourceEnd) {
         long switchedAt = Math.min(sourceEnd, Retry.with(() -> switchOffset(partition)));
         if (start > sourceEnd) {
@@ -173,7 +182,8 @@ final class MirrorBack {
         }
         Records ours = new Records(TopicReader.between(here, partition, switchedAt, end));
         Records theirs = new Records(TopicReader.between(source, partition, switchedAt, sourceEnd));
-        // The groups that have read beyond the offset of the switch, by their offset in this cluster.
+        // The groups' offsets that lie beyond the cutover, sorted by offset. Each is translated to the source's offset
+        // when the loop below reaches it.
         TreeMap<Long, List<Map<TopicPartition, Long>>> waiting = new TreeMap<>();
         groups.stream()
                 .map(ReturningGroup::offsets)
@@ -228,8 +238,9 @@ final class MirrorBack {
     }
 
     /**
-     * Returns the offset at which a partition was switched to this cluster, which is where the source's leader epochs
-     * end in its log. Returns 0 for a partition that was created later.
+     * Returns the offset of the cutover: the first offset that was written in this cluster instead of being mirrored.
+     * It is found as the end of the source's last leader epoch in the local log. Returns 0 for a partition that was
+     * created after the cutover.
      */
     private long switchOffset(TopicPartition partition) {
         MetadataResponsePartition ours = described(here, partition);
@@ -264,15 +275,15 @@ final class MirrorBack {
         return found;
     }
 
-    /** Iterates over the records that one cluster has in a partition after the switch. */
+    /** Iterates over the records that one cluster has received in a partition since the cutover. */
     private static final class Records {
         private final TopicReader reader;
         private final Queue<ConsumerRecord<byte[], byte[]>> fetched = new ArrayDeque<>();
         private boolean isAtEnd;
 
         /**
-         * The number of records that were skipped because the other cluster lacks them, such as those of a producer
-         * that was never moved. No group has read them, so no group's offset may be set beyond the first.
+         * The number of records that only this cluster has, for example from a producer that was never moved to the
+         * other one. No migrated group has read them, so no group's offset may be moved beyond the first of them.
          */
         long skipped;
 
@@ -292,7 +303,10 @@ final class MirrorBack {
             return fetched.poll();
         }
 
-        /** Reads up to the next equal record, and returns its offset; -1 if there is none. */
+        /**
+         * Advances to the next record with the same content as {@code wanted}, and returns its offset, or -1 if there
+         * is none.
+         */
         long find(ConsumerRecord<byte[], byte[]> wanted) {
             for (var record = next(); record != null; record = next()) {
                 if (Arrays.equals(record.key(), wanted.key())

@@ -45,7 +45,7 @@ final class MirrorVerbs {
     private static final String PASSWORD = "TAILRACE_SOURCE_PASSWORD";
     private static final String SWITCHED = "switched";
 
-    /** The limit of a string in Kafka's protocol. */
+    /** The maximum length of a string in Kafka's protocol, and so of an argument that is sent to the cluster. */
     private static final int MAX_VALUE_BYTES = Short.MAX_VALUE;
 
     private MirrorVerbs() {}
@@ -151,8 +151,9 @@ final class MirrorVerbs {
     }
 
     /**
-     * Sends the source's new end offsets to the mirror, so that it does not report the records that were copied back as
-     * missing here. A failure loses no data; earlier releases reject this request.
+     * Tells the mirror the source cluster's end offsets after {@code mirror back}. Otherwise its status would report
+     * the records that were copied back as missing in this cluster. A failure only prints a warning, because no data is
+     * lost and earlier releases reject this request.
      */
     private static void reportReturn(TypedCommand call, Map<String, Long> sourceEnds) {
         Map<String, String> arguments = new TreeMap<>();

@@ -33,7 +33,10 @@ final class MovedBytes {
         this.leaving = leaving;
     }
 
-    /** Measures and describes the remaining data. Returns empty if the last measurement is too recent. */
+    /**
+     * Returns a progress message with the remaining bytes and the estimated time. Returns empty if the last measurement
+     * is too recent to repeat it.
+     */
     Optional<String> look() {
         long nowNanos = System.nanoTime();
         if (beganBytes >= 0 && nowNanos - lookedNanos < PAUSE_NS) {

@@ -68,7 +68,7 @@ final class Nodes {
         }
     }
 
-    /** Returns the ids of all registered nodes in order, also of those that are down. */
+    /** Returns the sorted ids of all registered nodes, including those that are down. */
     static List<Integer> ids(Cluster cluster) {
         return Stream.concat(
                         cluster.nodes().stream(), registered(cluster).stream().map(DescribeClusterBroker::brokerId))
@@ -77,7 +77,10 @@ final class Nodes {
                 .toList();
     }
 
-    /** Returns all registered nodes, including those that are down; none if the broker is too old to list these. */
+    /**
+     * Returns all registered nodes, including those that are down. Returns an empty list if the broker is too old to
+     * list fenced nodes.
+     */
     private static List<DescribeClusterBroker> registered(Cluster cluster) {
         try {
             return List.copyOf(cluster.any(

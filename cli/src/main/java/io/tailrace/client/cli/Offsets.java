@@ -33,8 +33,8 @@ final class Offsets {
     private Offsets() {}
 
     /**
-     * Returns each partition's offset at a time, or its end offset if it has no such record. Omits partitions that are
-     * deleted or have no leader.
+     * Returns, for each partition, the offset of the first record at or after a time, or the end offset if there is no
+     * such record. Omits partitions that are deleted or have no leader.
      */
     static Map<TopicPartition, Long> at(Cluster cluster, Collection<TopicPartition> partitions, long moment) {
         if (partitions.isEmpty()) {
@@ -53,8 +53,8 @@ final class Offsets {
     }
 
     /**
-     * Resolves the user's text: an offset (42), a distance from the current position (-100, +100), or a time. The
-     * result lies between the first and the last record.
+     * Converts a position that the user has typed to an offset in each partition. The position is an offset (42), a
+     * distance from the current position (-100, +100), or a time. The result is clamped to the log's start and end.
      *
      * @param from the current positions; a missing one defaults to the end offset
      */
@@ -88,18 +88,21 @@ final class Offsets {
         return !isNumber(written) && Moment.parse(written) == Moment.LATEST;
     }
 
-    /** Returns the last stable offsets. */
+    /** Returns each partition's last stable offset, which is its end offset for a read_committed consumer. */
     static Map<TopicPartition, Long> committedEnds(Cluster cluster, Collection<TopicPartition> partitions) {
         return Retry.with(() -> ask(cluster, partitions, Moment.LATEST, READ_COMMITTED, Offsets::fail));
     }
 
-    /** Like {@link #at} for the earliest or latest offset, but omits partitions with an unavailable leader, so that a table can show the others. */
+    /**
+     * Returns the earliest or the latest offset of each partition. Unlike {@link #at}, it omits partitions whose leader
+     * is unreachable instead of failing, so that a table can show the others.
+     */
     static Map<TopicPartition, Long> available(Cluster cluster, Collection<TopicPartition> partitions, long moment) {
         try {
             return Retry.with(ELECTION_MS, () -> ask(cluster, partitions, moment, READ_UNCOMMITTED, Offsets::fail));
         } catch (CommandException lasting) {
             return ask(cluster, partitions, moment, READ_UNCOMMITTED, error -> {
-                if (!error.isPassing()) {
+                if (!error.isRetriable()) {
                     throw error;
                 }
             });
@@ -148,7 +151,7 @@ final class Offsets {
         return found;
     }
 
-    /** Fails if there is a partition without a leader, which {@link #at} leaves out. */
+    /** Throws if a wanted partition is missing from the result of {@link #at}, which means that it has no leader. */
     static void checkComplete(Collection<TopicPartition> wanted, Collection<TopicPartition> found) {
         List<TopicPartition> missing = new ArrayList<>(wanted);
         missing.removeAll(found);

@@ -6,7 +6,10 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Lets a long-running command wait for a cluster that was reachable before. */
+/**
+ * Lets a long-running command survive a temporary outage of the cluster, provided that the cluster has responded
+ * before.
+ */
 final class Outage {
 
     private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
@@ -23,7 +26,7 @@ final class Outage {
      * if no broker has responded for too long.
      */
     void pause(CommandException error) {
-        boolean isRetriable = error.isPassing() || error.getCause() instanceof IOException;
+        boolean isRetriable = error.isRetriable() || error.getCause() instanceof IOException;
         if (!isRetriable || lastAnswerNs == Long.MIN_VALUE || System.nanoTime() - lastAnswerNs > TIMEOUT_NS) {
             throw error;
         }

@@ -25,7 +25,7 @@ final class PasswordPrompt {
 
     private PasswordPrompt() {}
 
-    /** Returns empty if there is no terminal. */
+    /** Prompts for a password on the terminal. Returns empty if there is no terminal. */
     static Optional<String> ask(String prompt) {
         // The launcher sets this property if stderr is a terminal. System.console() cannot be used, because it is null
         // while stdin or stdout is a pipe.

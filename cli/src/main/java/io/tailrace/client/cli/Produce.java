@@ -27,7 +27,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.jspecify.annotations.Nullable;
 
-/** {@code tailrace produce}: each line becomes a record. */
+/** {@code tailrace produce}: writes each line of the input as a record. */
 final class Produce {
 
     /** How long to wait for a broker to auto-create the topic. */
@@ -153,7 +153,10 @@ final class Produce {
         };
     }
 
-    /** Sends the buffered records before it blocks for input, so that a typed line is written at once. */
+    /**
+     * An input stream that flushes the buffered records to the broker before it blocks for more input, so that a line
+     * typed by the user is produced at once.
+     */
     private final class SendingInput extends FilterInputStream {
 
         SendingInput(InputStream in) {

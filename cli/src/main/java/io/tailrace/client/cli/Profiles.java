@@ -43,7 +43,10 @@ final class Profiles {
                 new Verb("profiles delete", "NAME", "Deletes a profile.", Profiles::delete));
     }
 
-    /** Returns the profile that the option or the variable names, or else the default profile. */
+    /**
+     * Returns the name of the profile in effect: that of {@code --profile}, or of {@code TAILRACE_PROFILE}, or else the
+     * default profile.
+     */
     static Optional<String> chosen(TypedCommand call) {
         if (call.verb().first().equals("profiles")) {
             return Optional.empty();
@@ -90,7 +93,7 @@ final class Profiles {
         Files.createDirectories(folder);
         if (!Files.exists(file)
                 && file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-            // The file may contain a password.
+            // Make the file readable only by its owner, because it may contain a password.
             Files.createFile(file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         }
         try (Writer writer = Files.newBufferedWriter(file)) {

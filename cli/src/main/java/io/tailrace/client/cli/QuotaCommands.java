@@ -164,7 +164,7 @@ final class QuotaCommands {
                 name + ": " + done + " " + changes.stream().map(OpData::key).collect(Collectors.joining(", ")));
     }
 
-    /** Formats an entity in the syntax of the command line. */
+    /** Formats a quota entity as the command line writes it, such as {@code client:app user:alice}. */
     private static String name(List<String> parts) {
         return parts.stream()
                 .map(part -> part.replaceFirst("^client-id:", "client:").replaceFirst(":null$", ":*"))

@@ -10,7 +10,10 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.logging.LogManager;
 
-/** The reactive client of a command. Ctrl-C closes it too, so that its groups rebalance without a session timeout. */
+/**
+ * The reactive client that a command uses. A shutdown hook closes it on Ctrl-C, so that it leaves its groups and they
+ * rebalance without waiting for a session timeout.
+ */
 final class ReactiveClient implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -28,7 +31,7 @@ final class ReactiveClient implements AutoCloseable {
     static ReactiveClient connect(Server server) {
         LogManager.getLogManager().reset(); // silences java.util.logging, the fallback logger of Vert.x and Netty
         Infrastructure.setDroppedExceptionHandler(
-                late -> {}); // ignores failures of work that closing the client cancels
+                late -> {}); // do not print the failures of operations that are cancelled when the client closes
         Vertx vertx = Vertx.vertx();
         TailraceClient client = TailraceClient.create(
                 vertx,

@@ -162,8 +162,8 @@ final class Reassignments {
     }
 
     /**
-     * Returns those of the partitions that are being reassigned. It asks for them by name, because only then does the
-     * controller also list the moves that it has started by itself.
+     * Returns those of the given partitions that are being reassigned. The request names them explicitly, because
+     * otherwise the controller omits the reassignments that it has started itself.
      */
     private static List<TopicPartition> moving(Cluster cluster, Collection<TopicPartition> partitions) {
         List<ListPartitionReassignmentsTopics> topics = new ArrayList<>();

@@ -21,15 +21,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decodes keys and values that have a schema id. It connects to the registry at the first such record.
  *
- * <p>With {@code --decode}, a record that cannot be decoded ends the command. Without it, the stored bytes are printed
- * anyway, together with the decoded form or the error.
+ * <p>With {@code --decode}, a record that cannot be decoded fails the command. With only {@code --json}, the stored
+ * bytes are always printed, together with the decoded form or the error.
  */
 final class RecordDecoder {
 
     private static final int MAX_CACHED_SCHEMAS = 1_000;
     private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(30);
 
-    /** A decoded key or value. It has either JSON or an error. */
+    /** The result of decoding a key or value. Either {@code json} or {@code error} is set. */
     record Decoded(int id, @Nullable String format, @Nullable String json, @Nullable String error) {
 
         Map<String, Object> fields() {
@@ -44,7 +44,11 @@ final class RecordDecoder {
         }
     }
 
-    /** @param ownOnly whether to accept the schema only if it is registered under {@code subject} */
+    /**
+     * Identifies a schema to fetch from the registry, by id or by GUID.
+     *
+     * @param ownOnly whether to accept the schema only if it is registered under {@code subject}
+     */
     private record Lookup(String subject, int id, @Nullable UUID guid, boolean ownOnly) {}
 
     private final TypedCommand call;
@@ -53,8 +57,8 @@ final class RecordDecoder {
     private @Nullable Registry registry;
 
     /**
-     * The registry's last failure. For a while it is reported for each record without a new request, so that not every
-     * record waits for a timeout.
+     * The last failed request to the registry. For 30 s, further lookups fail with this error at once, so that each
+     * record does not wait for its own timeout.
      */
     private @Nullable CommandException outage;
 
@@ -65,13 +69,13 @@ final class RecordDecoder {
         this.server = server;
     }
 
-    /** Returns null if the key names no schema. */
+    /** Decodes the record's key. Returns null if the key has no schema id. */
     @Nullable
     Decoded key(ConsumerRecord<byte[], byte[]> record) {
         return decode(record, "key", record.headers().lastHeader(SchemaFrame.KEY_HEADER), record.key());
     }
 
-    /** Returns null if the value names no schema. */
+    /** Decodes the record's value. Returns null if the value has no schema id. */
     @Nullable
     Decoded value(ConsumerRecord<byte[], byte[]> record) {
         return decode(record, "value", record.headers().lastHeader(SchemaFrame.VALUE_HEADER), record.value());
@@ -105,7 +109,7 @@ final class RecordDecoder {
             SchemaFrame frame = link == null
                     ? SchemaFrame.read(schema.type(), bytes)
                     : SchemaFrame.read(schema.type(), link, bytes);
-            // Raw line breaks occur only between JSON tokens, so they can be replaced.
+            // Put the JSON on one line. This is safe because line breaks inside JSON strings are escaped.
             String json = schema.toJson(frame.payload(), frame.messageIndex())
                     .replace('\n', ' ')
                     .replace('\r', ' ');

@@ -17,7 +17,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
-/** Converts the JSON of keys and values to the format of the latest version of their subjects. */
+/** Encodes keys and values, which the user gives as JSON, with the latest schema of their subject in the registry. */
 final class RecordEncoder {
 
     private record Version(String subject, int number, int id, ParsedSchema schema, List<Integer> messageIndex) {}
@@ -89,7 +89,10 @@ final class RecordEncoder {
         }
     }
 
-    /** Encodes JSON. Unquoted text, which is usual for keys, is retried as a JSON string. */
+    /**
+     * Encodes JSON with the schema. If that fails and the text does not look like JSON, as is usual for keys, it is
+     * encoded as a string instead.
+     */
     private static byte[] payload(Version version, String json) {
         try {
             return version.schema().fromJson(json, version.messageIndex());

@@ -45,7 +45,7 @@ final class RecordPrinter {
         }
     }
 
-    /** Returns true while more records should be printed. */
+    /** Returns true until {@code --count} records have been printed or the output is closed. */
     boolean isOpen() {
         return left > 0;
     }

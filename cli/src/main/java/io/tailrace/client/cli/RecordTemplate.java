@@ -10,7 +10,10 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
-/** The output template of {@code consume}, with the fields of kcat, and rpk's {@code %v} and {@code %d}. */
+/**
+ * The template of {@code consume --format}. It supports the placeholders of kcat, and also {@code %v} and {@code %d} of
+ * rpk.
+ */
 final class RecordTemplate {
 
     static final String FIELDS =
@@ -30,7 +33,10 @@ final class RecordTemplate {
         }
     }
 
-    /** As in kcat, a null key or value is empty and has the size -1. Sizes are those of the stored bytes. */
+    /**
+     * Fills the template with a record's fields. As in kcat, a null key or value prints as empty and has the size -1.
+     * Sizes are those of the stored bytes, before decoding.
+     */
     byte[] format(ConsumerRecord<byte[], byte[]> record, byte @Nullable [] key, byte @Nullable [] value) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         for (int i = 0; i < template.length; i++) {

@@ -40,7 +40,10 @@ final class Registry {
         this.http = http;
     }
 
-    /** Returns the registry that the options or the profile name, or else the one on the HTTP port of a broker. */
+    /**
+     * Returns a client for the registry URL in the options or the profile. Without such a URL, it uses the registry on
+     * the HTTP port of a broker.
+     */
     static Registry of(Server server) {
         String named = server.properties().get(URL);
         if (named != null) {
@@ -67,7 +70,7 @@ final class Registry {
         return url;
     }
 
-    /** Returns the path segment for a subject. */
+    /** Returns the subject's name as a segment of a URL path: URL-encoded, with a leading slash. */
     static String segment(String subject) {
         return "/" + URLEncoder.encode(subject, UTF_8).replace("+", "%20");
     }
@@ -88,7 +91,7 @@ final class Registry {
         body(http.send("DELETE", path, null), Object.class);
     }
 
-    /** Returns empty if the registry has no such subject, version or schema. */
+    /** Sends a GET request. Returns empty if the registry has no such subject, version or schema. */
     Optional<JsonObject> find(String path) {
         Response response = http.send("GET", path, null);
         boolean isMissing = response.status() == 404 && response.body() instanceof JsonObject;
@@ -112,7 +115,10 @@ final class Registry {
         return description.getString("schemaType", "AVRO");
     }
 
-    /** Adds direct and indirect references, dependencies first. */
+    /**
+     * Fetches the schemas that this one references, directly or indirectly, and adds their texts to {@code texts}. Each
+     * is added after those that it depends on.
+     */
     private void addReferences(JsonObject description, Set<String> seen, Map<String, String> texts) {
         JsonArray references = description.getJsonArray("references", new JsonArray());
         for (int i = 0; i < references.size(); i++) {

@@ -33,7 +33,7 @@ record ReturningGroup(
         for (int node : here.nodes()) {
             for (ListedGroup listed : Groups.all(here, node)) {
                 ReturningGroup group = new ReturningGroup(
-                        listed.groupId(), ShareGroups.isOne(listed), new HashMap<>(), new HashMap<>());
+                        listed.groupId(), ShareGroups.isShareGroup(listed), new HashMap<>(), new HashMap<>());
                 group.readOffsets(here, node);
                 group.offsets
                         .entrySet()

@@ -86,7 +86,10 @@ final class Rules {
                         CLUSTER));
     }
 
-    /** Returns the resource names from the options, by type. */
+    /**
+     * Returns the ACL resources that the options {@code --topic}, {@code --group} and so on name, keyed by resource
+     * type.
+     */
     private static Map<ResourceType, String> resources(TypedCommand call) {
         Map<ResourceType, String> resources = new LinkedHashMap<>();
         call.value("--topic").ifPresent(name -> resources.put(ResourceType.TOPIC, name));
@@ -103,7 +106,7 @@ final class Rules {
         return name.length() > 1 && name.endsWith("*");
     }
 
-    /** Returns the name as an ACL stores it, without a prefix's trailing star. */
+    /** Returns the name as an ACL stores it: a prefix such as {@code orders-*} loses its trailing star. */
     private static String withoutStar(String name) {
         String plain = isPrefix(name) ? name.substring(0, name.length() - 1) : name;
         if (plain.contains("*") && !plain.equals("*")) {
@@ -228,8 +231,8 @@ final class Rules {
     }
 
     /**
-     * Returns a filter for each combination of resource and operation. When listing, a name also matches the patterns
-     * that cover it.
+     * Returns an ACL filter for each combination of resource and operation. For listing, a resource name also matches
+     * the prefix and wildcard rules that apply to it.
      */
     private static List<DeleteAclsFilter> filters(TypedCommand call, List<String> operations) {
         List<DeleteAclsFilter> filters = new ArrayList<>();

@@ -39,10 +39,13 @@ final class Scale {
     private static final String JOINING = "joining";
     private static final String LEAVING = "leaving";
     private static final String PAUSED = "paused";
-    private static final long LOOK_NS = 1_000_000_000;
+    private static final long POLL_INTERVAL_NS = 1_000_000_000;
 
-    /** How long requests are retried. A new controller needs some time to learn the partition sizes of all nodes. */
-    private static final long PATIENCE_MS = 30_000;
+    /**
+     * How long to retry requests. A newly elected controller rejects them until it has learned the partition sizes of
+     * all nodes.
+     */
+    private static final long RETRY_TIMEOUT_MS = 30_000;
 
     private Scale() {}
 
@@ -93,12 +96,12 @@ final class Scale {
             throw new MisuseException("a cluster has at least one node");
         }
         try (Cluster cluster = Server.cluster(call)) {
-            Map<Integer, String> states = Retry.with(PATIENCE_MS, () -> states(cluster));
+            Map<Integer, String> states = Retry.with(RETRY_TIMEOUT_MS, () -> states(cluster));
             states.values().removeIf(STATELESS::equals);
             List<Integer> nodes = List.copyOf(states.keySet());
             int staying = (int) Math.min(wanted, nodes.size());
-            // Nodes that were being drained and now stay may have lost replicas, so mark them as joining to get their
-            // share back.
+            // Some of the nodes that stay may have been partly drained by an earlier command. Mark them as joining, so
+            // that the controller moves replicas back to them.
             mark(
                     cluster,
                     nodes.subList(0, staying).stream()
@@ -115,8 +118,8 @@ final class Scale {
     }
 
     /**
-     * Returns the scaling state of each node. Only a node itself can report its state, so one that is down counts as an
-     * ordinary storage node.
+     * Returns the scaling state of each node. The state is read from the node itself, so a node that is down gets the
+     * empty state of an ordinary storage node.
      */
     private static Map<Integer, String> states(Cluster cluster) {
         Map<Integer, String> states = new TreeMap<>();
@@ -147,9 +150,9 @@ final class Scale {
         mark(cluster, leaving, LEAVING);
         long all = replicas(cluster, leaving);
         MovedBytes bytes = new MovedBytes(cluster, leaving);
-        // Nodes may restart during the hours that this can take.
-        while (!Retry.with(PATIENCE_MS, () -> areEmpty(call, cluster, leaving, all, bytes))) {
-            LockSupport.parkNanos(LOOK_NS);
+        // Retry each check, because draining can take hours and nodes may restart meanwhile.
+        while (!Retry.with(RETRY_TIMEOUT_MS, () -> areEmpty(call, cluster, leaving, all, bytes))) {
+            LockSupport.parkNanos(POLL_INTERVAL_NS);
         }
         return CommandOutput.say(
                 call,
@@ -157,8 +160,8 @@ final class Scale {
     }
 
     /**
-     * Returns true if the nodes have no replica and no vote in the metadata log. Otherwise it prints the progress from
-     * time to time.
+     * Returns true if the leaving nodes host no replicas and are no longer voters of the metadata quorum. Otherwise it
+     * also prints the progress, every few seconds.
      */
     private static boolean areEmpty(
             TypedCommand call, Cluster cluster, Set<Integer> leaving, long all, MovedBytes bytes) {
@@ -195,7 +198,7 @@ final class Scale {
                 .count();
     }
 
-    /** Whether one of the nodes still votes in the metadata log. */
+    /** Returns true if one of the leaving nodes is still a voter of the metadata quorum. */
     private static boolean votes(Cluster cluster, Set<Integer> leaving) {
         DescribeQuorumResponseData answer = cluster.any(
                 new DescribeQuorumRequestData()
@@ -226,7 +229,7 @@ final class Scale {
         alter(cluster, nodes.stream().map(Object::toString).toList(), state);
     }
 
-    /** @param state empty to remove the setting */
+    /** Sets the configuration key {@code node.scaling} on the given nodes. An empty {@code state} removes the key. */
     private static void alter(Cluster cluster, List<String> nodes, String state) {
         IncrementalAlterConfigsRequestData request = new IncrementalAlterConfigsRequestData();
         for (String node : nodes) {
@@ -241,7 +244,7 @@ final class Scale {
                             .setValue(state.isEmpty() ? null : state));
             request.resources().add(resource);
         }
-        Retry.with(PATIENCE_MS, () -> {
+        Retry.with(RETRY_TIMEOUT_MS, () -> {
             cluster.any(request, new IncrementalAlterConfigsResponseData())
                     .responses()
                     .forEach(it ->

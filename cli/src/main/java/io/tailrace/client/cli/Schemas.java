@@ -204,7 +204,8 @@ final class Schemas {
         return switch (type.toLowerCase(Locale.ROOT)) {
             case "avro", "avsc" -> "AVRO";
             case "protobuf", "proto" -> "PROTOBUF";
-            // Avro schemas are often saved as .json too. No JSON Schema has the type "record".
+            // Avro schemas are often saved with the extension .json too. Recognize them by the type "record", which
+            // JSON Schema does not have.
             case "json" -> !call.has("--type") && text.matches("(?s).*\"type\"\\s*:\\s*\"record\".*") ? "AVRO" : "JSON";
             default -> throw new MisuseException("name the schema's format: --type avro, protobuf or json");
         };

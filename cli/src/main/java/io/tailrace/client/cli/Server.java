@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The cluster that a command talks to, and the client properties for it.
  *
- * <p>An option wins over a variable, and a variable wins over the default profile.
+ * <p>Command-line options override environment variables, which override the default profile.
  */
 record Server(List<Address> brokers, Map<String, String> properties) {
 
@@ -51,7 +51,12 @@ record Server(List<Address> brokers, Map<String, String> properties) {
                 call.has("--profile"));
     }
 
-    /** @param isNamed whether the command line names the profile, whose address then wins over {@code TAILRACE_SERVER} */
+    /**
+     * Combines a profile's settings with the environment and the command-line options.
+     *
+     * @param isNamed whether the profile was selected on the command line; its address then overrides
+     *     {@code TAILRACE_SERVER}
+     */
     static Server of(TypedCommand call, Map<String, String> profile, boolean isNamed) {
         Map<String, String> properties = new HashMap<>(profile);
         String variable = call.environment().getOrDefault("TAILRACE_SERVER", "");
@@ -78,8 +83,8 @@ record Server(List<Address> brokers, Map<String, String> properties) {
     }
 
     /**
-     * Normalizes the protocol's case, as Kafka's clients do. It rejects unknown names, so that a typo cannot disable
-     * encryption.
+     * Returns the value of {@code security.protocol} in upper case, as Kafka's clients accept any case. Rejects unknown
+     * values, so that a typo cannot disable encryption.
      */
     static String protocol(String written) {
         String protocol = written.strip().toUpperCase(Locale.ROOT);

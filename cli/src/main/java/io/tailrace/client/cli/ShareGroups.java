@@ -22,7 +22,7 @@ import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 final class ShareGroups {
 
     /**
-     * A group's progress in one partition.
+     * A share group's progress in one partition.
      *
      * @param next the offset of the oldest unfinished record, or -1 before the first read
      * @param behind the number of unfinished records
@@ -31,7 +31,7 @@ final class ShareGroups {
 
     private ShareGroups() {}
 
-    static boolean isOne(ListedGroup group) {
+    static boolean isShareGroup(ListedGroup group) {
         return group.groupType().equalsIgnoreCase("share");
     }
 

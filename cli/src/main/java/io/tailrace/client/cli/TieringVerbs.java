@@ -14,7 +14,9 @@ import java.util.Map;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-/** {@code tailrace tiering status}. */
+/**
+ * {@code tailrace tiering status}: shows each topic's bytes in the remote store, its upload lag, and current problems.
+ */
 final class TieringVerbs {
 
     private TieringVerbs() {}

@@ -49,7 +49,7 @@ final class TopicEdits {
     private static final byte DELETE = 1;
     private static final Option CONFIG = Option.of(
                     "-c --config", "KEY=VALUE", "such as retention.ms=7d or segment.bytes=1GiB")
-            .elsewhere("--topic-config --add-config");
+            .aliases("--topic-config --add-config");
 
     private TopicEdits() {}
 
@@ -62,7 +62,7 @@ final class TopicEdits {
                         TopicEdits::create,
                         Option.of("-p --partitions", "N", "default: the broker's setting"),
                         Option.of("-r --replicas", "N", "default: the broker's setting")
-                                .elsewhere("--replication-factor"),
+                                .aliases("--replication-factor"),
                         CONFIG,
                         Option.flag("--if-not-exists", "succeed if the topic already exists")),
                 new Verb(
@@ -72,7 +72,7 @@ final class TopicEdits {
                         TopicEdits::alter,
                         CONFIG,
                         Option.of("-d --unset", "KEY", "go back to the broker's value")
-                                .elsewhere("--delete-config"),
+                                .aliases("--delete-config"),
                         Option.of(
                                 "-p --partitions",
                                 "N",

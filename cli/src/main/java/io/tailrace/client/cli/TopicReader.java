@@ -40,8 +40,8 @@ final class TopicReader {
     private static final long PAUSE_MS = 200;
 
     /**
-     * How long a partition may be leaderless before this is reported. It is longer than an election, so such a
-     * partition has no eligible replica.
+     * How long a partition may be without a leader before the user is told. This is longer than an election takes, so
+     * it indicates that no replica can lead.
      */
     private static final long ELECTION_MS = 3_000;
 
@@ -77,7 +77,7 @@ final class TopicReader {
         this.toEnd = toEnd;
     }
 
-    /** Reads the committed records of one partition in {@code [start, end)}. */
+    /** Returns a reader for the committed records of one partition in the offset range {@code [start, end)}. */
     static TopicReader between(Cluster cluster, TopicPartition partition, long start, long end) {
         TopicReader reader = new TopicReader(cluster, () -> List.of(partition), "earliest", true);
         reader.next.put(partition, start);
@@ -106,7 +106,8 @@ final class TopicReader {
                 }
             }
             for (Map.Entry<Integer, List<TopicPartition>> entry : leaders.entrySet()) {
-                // Use a long poll only if no leader had records in the last round.
+                // Let the broker wait for records only if the previous pass over all leaders returned none. Otherwise
+                // an idle leader would delay the busy ones.
                 fetch(entry.getKey(), entry.getValue(), isIdle ? WAIT_MS / leaders.size() : 0, records);
             }
             outage.answered();
@@ -138,13 +139,14 @@ final class TopicReader {
     }
 
     /**
-     * Refreshes the leaders, and positions partitions that are new or have gained a leader. Returns false if the topic
-     * is gone.
+     * Looks up the partitions' leaders again, and finds the start offset of each partition that has none yet. Returns
+     * false if the topic was deleted.
      */
     private boolean refresh() {
         List<TopicPartition> all = partitions.get();
         if (all.isEmpty()) {
-            // A broker that has just started may not know its topics yet.
+            // The topic seems deleted, but a broker that has just started may not know its topics yet. So wait a few
+            // seconds before giving up.
             missingNs = missingNs == 0 ? System.nanoTime() : missingNs;
             leaders = Map.of();
             isStale = true;
@@ -156,8 +158,8 @@ final class TopicReader {
         missingNs = 0;
         boolean isFirst = refreshedNs == 0;
         List<TopicPartition> waiting = new ArrayList<>(all);
-        // Skip the partitions that already have a position, and those that were read to their end, which remain only in
-        // `ends`.
+        // Keep only the partitions that need a start offset. Those in `next` have one, and those that are only in
+        // `ends` were already read to their end.
         waiting.removeAll(next.keySet());
         waiting.removeAll(ends.keySet());
         Map<TopicPartition, Long> starts = new HashMap<>(Offsets.named(cluster, waiting, from, Map.of()));
@@ -181,8 +183,8 @@ final class TopicReader {
         refreshedNs = nowNs;
         isStale = false;
         if (isFirst && Offsets.isLatest(from)) {
-            // Replace "latest" by the current time, so that partitions that are discovered later lose no records
-            // written since now.
+            // Replace "latest" with the current time. A partition that is discovered later then starts at this moment,
+            // and not at its end, so no record is skipped.
             from = Long.toString(System.currentTimeMillis());
         }
         return true;

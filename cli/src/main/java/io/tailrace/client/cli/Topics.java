@@ -27,7 +27,7 @@ final class Topics {
 
     static final byte RESOURCE = 2;
 
-    /** The value of a setting's source in DescribeConfigs that means that it is set on the topic itself. */
+    /** The {@code config_source} value in a DescribeConfigs response for a setting that is set on the topic itself. */
     private static final byte OWN = 1;
 
     private static final Option ALL = Option.flag("-a --all", "include internal topics");

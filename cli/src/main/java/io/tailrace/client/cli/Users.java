@@ -29,13 +29,16 @@ import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData.
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 
-/** {@code tailrace users}: the users that can log in by SCRAM. Passwords are salted here; brokers never see them. */
+/**
+ * {@code tailrace users}: manages the users that can log in with SCRAM. Passwords are salted and hashed in this
+ * process, so brokers never see them.
+ */
 final class Users {
 
     private static final String DEFAULT_MECHANISM = "SCRAM-SHA-512";
     private static final int ITERATIONS = 8192;
 
-    /** The mechanisms, indexed by their protocol code. */
+    /** The names of the SCRAM mechanisms, indexed by their code in Kafka's protocol. */
     private static final List<String> MECHANISMS = List.of("", "SCRAM-SHA-256", "SCRAM-SHA-512");
 
     private static final Option MECHANISM = Option.of("-m --mechanism", "NAME", "SCRAM-SHA-512 or SCRAM-SHA-256");

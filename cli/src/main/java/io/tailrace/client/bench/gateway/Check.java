@@ -7,24 +7,24 @@ package io.tailrace.client.bench.gateway;
  */
 final class Check {
 
-    private static final long PATIENCE_MS = 120_000;
+    private static final long TIMEOUT_MS = 120_000;
 
     private Check() {}
 
     /**
-     * Waits for the records in flight, and fails if any are missing.
+     * Waits until the subscribers have received all records, and throws if any are missing or out of order.
      *
-     * @param keyCount the number of keys, each with its own client; 0 if every client gets all records
-     * @param readers the number of clients, from the first, that have granted credit; the others must have received
+     * @param keyCount the number of keys, each of which has one subscriber; 0 if every subscriber gets all records
+     * @param readers the first this many subscribers have granted flow-control credit; the others must have received
      *     nothing
-     * @param sent the number of records written, which were assigned to the keys round-robin
+     * @param sent the number of records written; they were assigned to the keys round-robin
      */
     static void complete(Fleet fleet, int keyCount, int readers, long sent) throws InterruptedException {
         long expected = 0;
         for (int client = 0; client < readers; client++) {
             expected += keyCount == 0 ? sent : ofKey(client, keyCount, sent);
         }
-        long deadlineMs = System.currentTimeMillis() + PATIENCE_MS;
+        long deadlineMs = System.currentTimeMillis() + TIMEOUT_MS;
         while (fleet.sum(Client::received) < expected && System.currentTimeMillis() < deadlineMs) {
             Thread.sleep(20);
         }

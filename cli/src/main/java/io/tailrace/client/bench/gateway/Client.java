@@ -12,15 +12,15 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One WebSocket subscriber of the benchmark. It scans data frames for each record's {@link Mark} instead of parsing
- * them, and counts missing and repeated records.
+ * One WebSocket subscriber of the benchmark. To save CPU it does not parse data frames, but only searches them for the
+ * {@link Mark} in each record's value. It counts missing and repeated records.
  *
  * <p>Confined to the event loop of its socket; the counters may be read from any thread.
  */
 final class Client {
 
     private static final byte[] DATA = "{\"type\":\"data\"".getBytes(StandardCharsets.US_ASCII);
-    private static final int TOKEN_WITHIN = 400;
+    private static final int TOKEN_SEARCH_BYTES = 400;
     private static final int BINARY_RECORDS = 1;
     private static final int BINARY_BATCHES = 5;
 
@@ -35,12 +35,12 @@ final class Client {
     private volatile long wrong;
 
     /**
-     * The subscription of a client.
+     * The parameters with which a benchmark client subscribes.
      *
      * @param keyed whether client n subscribes only to key n, whose records are numbered consecutively
      * @param records the credit, which is the number of records that the gateway may send; 0 to receive none
      * @param resumes whether the client keeps resume tokens, to continue after a reconnect
-     * @param binary the content of binary messages, "records" or "batches", all from one partition; null for JSON
+     * @param binary the binary format to request, "records" or "batches", for a topic with one partition; null for JSON
      * @param tokens access tokens, of which the n-th allows client n to read key n; null if clients select their key by
      *     a filter
      * @param prefix a key prefix by which all clients filter; null for all records
@@ -58,7 +58,10 @@ final class Client {
             this(topic, keyed, records, resumes, null, null, null);
         }
 
-        /** Returns true if the client must receive consecutive record numbers. */
+        /**
+         * Returns true if the sequence numbers in this client's records must be consecutive, so that gaps can be
+         * detected.
+         */
         boolean isNumbered() {
             return keyed || binary != null;
         }
@@ -148,7 +151,7 @@ final class Client {
         return true;
     }
 
-    @SuppressWarnings("NonAtomicOperationOnVolatileField") // written on one event loop only
+    @SuppressWarnings("NonAtomicOperationOnVolatileField") // only the socket's event loop writes the counters
     private void onRecord(long ageNs, long mark) {
         if (request.isNumbered()) {
             wrong += next >= 0 && mark != next ? 1 : 0;
@@ -159,7 +162,7 @@ final class Client {
     }
 
     private void keepToken(Buffer frame) {
-        String end = frame.getString(Math.max(0, frame.length() - TOKEN_WITHIN), frame.length(), "US-ASCII");
+        String end = frame.getString(Math.max(0, frame.length() - TOKEN_SEARCH_BYTES), frame.length(), "US-ASCII");
         int at = end.lastIndexOf("\"token\":\"");
         int partitionAt = "{\"type\":\"data\",\"id\":1,\"partition\":".length();
         String begin = frame.getString(partitionAt, partitionAt + 8, "US-ASCII");
@@ -216,7 +219,7 @@ final class Client {
         return wrong;
     }
 
-    /** Returns the number that this client's next record must have; -1 before the first record. */
+    /** Returns the sequence number that this client expects in its next record, or -1 before the first record. */
     long next() {
         return next;
     }

@@ -20,13 +20,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the delivery of records to many clients: each record to the one client of its key, each to all clients, or
- * all to a few clients.
+ * Measures the gateway's delivery of records to many WebSocket clients. Depending on the scenario, each record goes to
+ * the one client that has subscribed to its key, or to all clients.
  *
  * <p>It reports deliveries per CPU second of the broker, which does not depend on other load on the machine. Much of
- * that CPU is spent on producing. So the records are written once more without subscribers, and the difference is the
- * gateway's cost. For an exact difference, let the producer linger; otherwise its number of requests depends on how
- * busy the machine is.
+ * that CPU is spent on storing the records. So the same records are written again without subscribers, and the
+ * difference is reported as the gateway's cost. That difference is exact only with a linger time; without one, the
+ * number of produce requests depends on how busy the machine is.
  */
 final class FanOut implements GatewayBench.Scenario {
 
@@ -34,22 +34,25 @@ final class FanOut implements GatewayBench.Scenario {
         /** Records of 512 bytes; client n subscribes to key n with a filter. */
         ONE_KEY_EACH,
 
-        /** Each client subscribes to its own key, and every tenth client grants no credit, so it receives nothing. */
+        /**
+         * Each client subscribes to its own key, but every tenth client grants no flow-control credit, and so receives
+         * nothing.
+         */
         ONE_KEY_EACH_SOME_WITHOUT_CREDIT,
 
         /** Each client has an access token that restricts it to its own key, instead of a filter. */
         ONE_TOKEN_EACH,
 
-        /** All clients get all records: 1 KiB, four times a second. */
+        /** Every client receives every record. Four records of 1 KiB are written per second. */
         EVERYTHING_TO_ALL,
 
-        /** All clients get all records, through the same filter. */
+        /** Every client receives every record, and all clients subscribe with the same key filter. */
         EVERYTHING_BY_ONE_FILTER,
 
         /** A few clients get a stream of 512-byte records, in binary messages. */
         STREAM_OF_RECORDS,
 
-        /** A few clients get a stream of whole batches, as the log stores them. */
+        /** A few clients receive whole record batches, in the format in which the log stores them. */
         STREAM_OF_BATCHES;
 
         boolean isKeyed() {
@@ -63,12 +66,14 @@ final class FanOut implements GatewayBench.Scenario {
     }
 
     private static final int PARTITIONS = 4;
-    private static final int FEW = 10;
+    private static final int STREAM_CLIENTS = 10;
 
-    /** The minimum warm-up time, which the clients need until their code is compiled and they keep up. */
+    /**
+     * The minimum warm-up time. The clients need it until their code is JIT-compiled and they keep up with the records.
+     */
     private static final long WARM_MS = 5_000;
 
-    private static final long PLENTY = 1L << 40;
+    private static final long UNLIMITED_CREDIT = 1L << 40;
 
     private final String name;
     private final Kind kind;
@@ -97,7 +102,7 @@ final class FanOut implements GatewayBench.Scenario {
                 ? new Load.Shape(1024, kind == Kind.EVERYTHING_TO_ALL ? 0 : 1, 4, 0)
                 : new Load.Shape(512, keyed ? plan.clients() : 0, plan.ratePerS(), plan.lingerMs());
         try {
-            Seen seen = goOut(plan, topic, shape, latency);
+            Seen seen = measureDeliveries(plan, topic, shape, latency);
             List<Measure> found = new ArrayList<>();
             found.add(new Measure(name + ".clients", clients(plan), "count"));
             found.add(new Measure(name + ".deliveries", seen.deliveries / seen.tookS, "1/s"));
@@ -113,7 +118,7 @@ final class FanOut implements GatewayBench.Scenario {
     }
 
     private int clients(GatewayBench.Plan plan) {
-        return kind.binary() == null ? plan.clients() : Math.min(FEW, plan.clients());
+        return kind.binary() == null ? plan.clients() : Math.min(STREAM_CLIENTS, plan.clients());
     }
 
     /** Creates an access token for each client, which allows it to read only its own key. */
@@ -132,7 +137,7 @@ final class FanOut implements GatewayBench.Scenario {
         return tokens;
     }
 
-    private Seen goOut(GatewayBench.Plan plan, String topic, Load.Shape shape, Latency latency)
+    private Seen measureDeliveries(GatewayBench.Plan plan, String topic, Load.Shape shape, Latency latency)
             throws IOException, InterruptedException {
         boolean keyed = kind.isKeyed();
         int clients = clients(plan);
@@ -141,7 +146,7 @@ final class FanOut implements GatewayBench.Scenario {
             Client.Request request = new Client.Request(
                     topic,
                     keyed,
-                    PLENTY,
+                    UNLIMITED_CREDIT,
                     false,
                     kind.binary(),
                     kind == Kind.ONE_TOKEN_EACH ? tokens(plan, clients) : null,
@@ -172,8 +177,8 @@ final class FanOut implements GatewayBench.Scenario {
     }
 
     /**
-     * Returns the CPU measures. The gateway's share is the total minus the cost of producing, and is reported only if
-     * it exceeds the noise.
+     * Returns the broker's CPU measures. The gateway's part is the total minus the cost of storing the records; it is
+     * omitted if it is too small to tell from noise.
      */
     private List<Measure> cpu(Seen seen, Used before, Used after, double writingCores) {
         double cpuS = after.process.cpuS() - before.process.cpuS();

@@ -30,16 +30,16 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Many subscribers. They connect from several local addresses, because one address has only about 28,000 ports for
- * connections to one server.
+ * The benchmark's WebSocket subscribers. They connect from several loopback addresses, because one source address has
+ * only about 28,000 ports for connections to one server.
  */
 final class Fleet implements AutoCloseable {
 
-    private static final int AT_ONCE = 100;
-    private static final int CLIENTS_OF_ONE_ADDRESS = 20_000;
+    private static final int MAX_CONCURRENT_HANDSHAKES = 100;
+    private static final int CLIENTS_PER_ADDRESS = 20_000;
     private static final int BUSY = 503;
     private static final int FRAME_BYTES = 4 << 20;
-    private static final long PATIENCE_S = 300;
+    private static final long CONNECT_ALL_TIMEOUT_S = 300;
 
     private final Vertx vertx =
             Vertx.vertx(new VertxOptions().setPreferNativeTransport(true).setEventLoopPoolSize(2));
@@ -70,9 +70,9 @@ final class Fleet implements AutoCloseable {
     Fleet(String address, int size, boolean compress) {
         this.host = address.substring(0, address.lastIndexOf(':'));
         this.port = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
-        for (int i = 0; i <= size / CLIENTS_OF_ONE_ADDRESS; i++) {
+        for (int i = 0; i <= size / CLIENTS_PER_ADDRESS; i++) {
             WebSocketClientOptions options = new WebSocketClientOptions()
-                    .setMaxConnections(CLIENTS_OF_ONE_ADDRESS + 1)
+                    .setMaxConnections(CLIENTS_PER_ADDRESS + 1)
                     .setMaxFrameSize(FRAME_BYTES)
                     .setMaxMessageSize(FRAME_BYTES)
                     .setTryUsePerMessageCompression(compress)
@@ -97,13 +97,13 @@ final class Fleet implements AutoCloseable {
     }
 
     /**
-     * Connects clients, a limited number at a time, and waits for all. Clients that the gateway asks to retry later do
-     * so in the background.
+     * Connects the clients, with a limit on concurrent handshakes, and waits until all are subscribed. A client that
+     * the gateway asks to retry later does not count against that limit.
      *
-     * @param openedNs receives each client's time from the first attempt to the open connection
+     * @param openedNs receives, for each client, the nanoseconds from the start of this call until it was subscribed
      */
     void connect(List<Client> some, LongConsumer openedNs) throws InterruptedException {
-        Semaphore room = new Semaphore(AT_ONCE);
+        Semaphore room = new Semaphore(MAX_CONCURRENT_HANDSHAKES);
         CountDownLatch open = new CountDownLatch(some.size());
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
         long startNs = System.nanoTime();
@@ -127,12 +127,16 @@ final class Fleet implements AutoCloseable {
                         open.countDown();
                     });
         }
-        if (!open.await(PATIENCE_S, TimeUnit.SECONDS) || failure.get() != null) {
+        if (!open.await(CONNECT_ALL_TIMEOUT_S, TimeUnit.SECONDS) || failure.get() != null) {
             throw new IllegalStateException(open.getCount() + " clients did not get in", failure.get());
         }
     }
 
-    /** @param refused called if the server refuses the client, which may still connect later */
+    /**
+     * Opens a WebSocket, and retries while the server responds that it is busy.
+     *
+     * @param refused called if the first attempt fails, even if a retry follows
+     */
     private Future<WebSocket> dial(WebSocketClient source, String subProtocol, Runnable refused) {
         WebSocketConnectOptions options = new WebSocketConnectOptions()
                 .setHost(host)
@@ -152,8 +156,8 @@ final class Fleet implements AutoCloseable {
     }
 
     /**
-     * Returns the delay that a busy server has requested, plus a random part of a second, so that clients do not all
-     * return together.
+     * Returns the Retry-After delay of a busy server, or empty for other failures. It adds up to a second of jitter, so
+     * that the clients do not all retry together.
      */
     private static Optional<Long> retryAfterMs(Throwable failure) {
         return failure instanceof UpgradeRejectedException it && it.getStatus() == BUSY

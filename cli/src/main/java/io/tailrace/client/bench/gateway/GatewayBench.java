@@ -43,7 +43,7 @@ public final class GatewayBench {
             boolean compress,
             boolean json) {}
 
-    /** One scenario. */
+    /** One gateway benchmark, which runs a load and returns its measures. */
     @FunctionalInterface
     interface Scenario {
         List<Measure> run(Plan plan) throws Exception;

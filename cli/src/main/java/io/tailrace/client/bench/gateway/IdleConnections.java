@@ -18,7 +18,7 @@ final class IdleConnections implements GatewayBench.Scenario {
      * The number of warm-up connections. They are opened and closed first, because a broker's first connections load
      * classes and fill pools.
      */
-    private static final int FIRST = 200;
+    private static final int WARM_UP_CONNECTIONS = 200;
 
     @Override
     public List<Measure> run(GatewayBench.Plan plan) throws Exception {
@@ -26,8 +26,8 @@ final class IdleConnections implements GatewayBench.Scenario {
             return List.of();
         }
         long pid = plan.broker().pid().get();
-        try (Fleet first = new Fleet(plan.http(), FIRST, plan.compress())) {
-            first.open(FIRST, NOTHING, ns -> {});
+        try (Fleet first = new Fleet(plan.http(), WARM_UP_CONNECTIONS, plan.compress())) {
+            first.open(WARM_UP_CONNECTIONS, NOTHING, ns -> {});
         }
         OptionalLong heapBefore = HeapProbe.liveBytes(pid);
         ProcessStats before = ProcessStats.read(pid);

@@ -9,14 +9,14 @@ import org.HdrHistogram.Histogram;
 /** Collects latencies from several event loops, but only while the measurement runs. */
 final class Latency {
 
-    private static final long HIGHEST_NS = 600_000_000_000L;
+    private static final long MAX_LATENCY_NS = 600_000_000_000L;
 
     private final Histogram histogram = histogram();
     private volatile boolean counting;
 
-    /** Returns a thread-safe histogram for nanoseconds. */
+    /** Returns a thread-safe histogram for latencies in nanoseconds. */
     static Histogram histogram() {
-        return new ConcurrentHistogram(HIGHEST_NS, 3);
+        return new ConcurrentHistogram(MAX_LATENCY_NS, 3);
     }
 
     void count(boolean wanted) {
@@ -25,7 +25,7 @@ final class Latency {
 
     void add(long ns) {
         if (counting) {
-            histogram.recordValue(Math.clamp(ns, 0, HIGHEST_NS));
+            histogram.recordValue(Math.clamp(ns, 0, MAX_LATENCY_NS));
         }
     }
 

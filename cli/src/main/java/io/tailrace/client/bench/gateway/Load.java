@@ -12,12 +12,12 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * Writes records at a constant rate on its own thread, with keys in round-robin order. Latencies count from the time at
- * which a record was due.
+ * Produces records at a constant rate on its own thread, and cycles through the keys. Latencies count from the time at
+ * which a record was scheduled to be sent.
  */
 final class Load implements AutoCloseable {
 
-    private static final long HIGHEST_NS = 120_000_000_000L;
+    private static final long MAX_LATENCY_NS = 120_000_000_000L;
 
     private final KafkaProducer<byte[], byte[]> producer;
     private final Shape shape;
@@ -25,7 +25,7 @@ final class Load implements AutoCloseable {
     private final Thread thread;
     private final AtomicLong written = new AtomicLong();
     private final AtomicLong failed = new AtomicLong();
-    private final Histogram acks = new ConcurrentHistogram(HIGHEST_NS, 3);
+    private final Histogram acks = new ConcurrentHistogram(MAX_LATENCY_NS, 3);
     private volatile boolean stopping;
     private volatile long sent;
 
@@ -79,7 +79,7 @@ final class Load implements AutoCloseable {
     private void acknowledged(long dueNs, boolean taken) {
         if (taken) {
             written.incrementAndGet();
-            acks.recordValue(Math.clamp(System.nanoTime() - dueNs, 0, HIGHEST_NS));
+            acks.recordValue(Math.clamp(System.nanoTime() - dueNs, 0, MAX_LATENCY_NS));
         } else {
             failed.incrementAndGet();
         }
@@ -90,15 +90,12 @@ final class Load implements AutoCloseable {
         return written.get();
     }
 
-    /** Returns the latencies from the time at which a record was due to its acknowledgement. */
+    /** Returns the latencies from each record's scheduled send time to its acknowledgement. */
     Histogram acks() {
         return acks;
     }
 
-    /**
-     * Stops writing, and waits for the records in flight. Keys are used round-robin, so the count for each key follows
-     * from {@link #sent}.
-     */
+    /** Stops producing, waits for the outstanding acknowledgements, and returns the total number of records sent. */
     long finish() throws InterruptedException {
         stopping = true;
         thread.join();

@@ -7,10 +7,12 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * The marker that the bench writes into each value, and finds again in any message format of the gateway. It consists
- * of {@code @}, the time at which the record was due ({@link System#nanoTime} of this process, 19 digits), {@code #},
- * and the record's number within its key (10 digits). Numeric fields pad the value to its length, so that it compresses
- * like ordinary data.
+ * The send time and sequence number that the benchmark writes at the start of each record's value. A client can find
+ * this marker in any message format of the gateway without parsing it.
+ *
+ * <p>The marker consists of {@code @}, the time at which the record was due ({@link System#nanoTime} of this process,
+ * 19 digits), {@code #}, and the record's number within its key (10 digits). Numeric fields pad the value to its
+ * length, so that it compresses like ordinary data.
  */
 final class Mark {
 
@@ -39,7 +41,7 @@ final class Mark {
         return text.substring(0, TEXT_BYTES).getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Receives each mark. */
+    /** Receives the send time and the sequence number of each record that is found in a message. */
     interface Sink {
         void mark(long dueNs, long number);
     }
@@ -54,7 +56,7 @@ final class Mark {
         return value;
     }
 
-    /** Finds all marks in a message. */
+    /** Searches a WebSocket message for the markers of records, and passes each to the sink. */
     static void find(Buffer message, Sink sink) {
         int last = message.length() - BYTES;
         for (int i = 0; i <= last; i++) {

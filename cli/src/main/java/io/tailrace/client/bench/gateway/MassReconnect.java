@@ -18,20 +18,20 @@ import org.HdrHistogram.Histogram;
 final class MassReconnect implements GatewayBench.Scenario {
 
     private static final int PARTITIONS = 4;
-    private static final long PLENTY = 1L << 40;
-    private static final long HIGHEST_NS = 600_000_000_000L;
+    private static final long UNLIMITED_CREDIT = 1L << 40;
+    private static final long MAX_LATENCY_NS = 600_000_000_000L;
 
     @Override
     public List<Measure> run(GatewayBench.Plan plan) throws Exception {
         String topic = Clients.createTopic(plan.broker(), PARTITIONS, Map.of());
         try (Fleet fleet = new Fleet(plan.http(), plan.clients(), plan.compress())) {
-            fleet.open(plan.clients(), new Client.Request(topic, true, PLENTY, true), ns -> {});
+            fleet.open(plan.clients(), new Client.Request(topic, true, UNLIMITED_CREDIT, true), ns -> {});
             try (Load load = new Load(
                     plan.broker().bootstrap(),
                     topic,
                     new Load.Shape(512, plan.clients(), plan.ratePerS(), plan.lingerMs()))) {
                 Thread.sleep(plan.seconds() * 500L);
-                Histogram back = new ConcurrentHistogram(HIGHEST_NS, 3);
+                Histogram back = new ConcurrentHistogram(MAX_LATENCY_NS, 3);
                 Optional<ProcessStats> before = plan.broker().stats();
                 fleet.clients().forEach(Client::cut);
                 long startNs = System.nanoTime();

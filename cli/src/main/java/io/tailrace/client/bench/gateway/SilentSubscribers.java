@@ -22,8 +22,11 @@ final class SilentSubscribers implements GatewayBench.Scenario {
     private static final int PARTITIONS = 4;
     private static final int ROUNDS = 5;
 
-    /** The topic without subscribers is written for a third as long as the subscribed one. */
-    private static final int THIRD = 3;
+    /**
+     * The divisor for the writing time of the control topic: it has no subscribers, and is written a third as long as
+     * the subscribed topic.
+     */
+    private static final int CONTROL_TIME_DIVISOR = 3;
 
     private static final long SAMPLE_MS = 1_000;
     private static final double MIB = 1048576.0;
@@ -87,10 +90,10 @@ final class SilentSubscribers implements GatewayBench.Scenario {
         Memory memory = new Memory();
         double turnS = (double) plan.seconds() / ROUNDS;
         try (Fleet fleet = new Fleet(plan.http(), plan.clients(), plan.compress())) {
-            write(plan, other, turnS, new Written(), new Memory()); // warms the broker up
+            write(plan, other, turnS, new Written(), new Memory()); // warm-up; the results are discarded
             fleet.open(plan.clients(), new Client.Request(subscribed, false, 0, false), ns -> {});
             for (int round = 0; round < ROUNDS; round++) {
-                write(plan, other, turnS / THIRD, alone, memory);
+                write(plan, other, turnS / CONTROL_TIME_DIVISOR, alone, memory);
                 write(plan, subscribed, turnS, beside, memory);
             }
             if (fleet.sum(Client::received) > 0) {
@@ -112,7 +115,10 @@ final class SilentSubscribers implements GatewayBench.Scenario {
         return found;
     }
 
-    /** Writes for the given time, after a warm-up of a tenth of it. */
+    /**
+     * Produces to the topic for the given seconds, and records throughput, latencies and memory. An unmeasured warm-up
+     * of a tenth of that time comes first.
+     */
     private static void write(GatewayBench.Plan plan, String topic, double seconds, Written written, Memory memory)
             throws InterruptedException {
         Load.Shape shape = new Load.Shape(512, 1000, plan.fullRatePerS(), 0);

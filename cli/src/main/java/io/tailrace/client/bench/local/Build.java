@@ -9,28 +9,28 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** A broker's program, of which the bench can start nodes. */
+/** A broker distribution, either Tailrace or Apache Kafka, from which the benchmark can start nodes. */
 sealed interface Build permits TailraceNode, KafkaNode {
 
-    /** Returns the column heading, unless the user gives one. */
+    /** Returns the name of this broker in the report, which applies if the user gives it none. */
     String defaultName();
 
-    /** Describes the program for the report. */
+    /** Describes this build for the report, by its version or commit. */
     String description() throws IOException, InterruptedException;
 
     /**
-     * Prepares a node's folder, and returns its {@link StartScript}.
+     * Prepares a node's working directory, and returns the shell script that starts the node (see {@link StartScript}).
      *
-     * @param settings settings beyond the node's addresses and folder
+     * @param settings further broker settings, beyond the node's addresses and data directory
      */
     String prepare(Path folder, Layout layout, int id, Map<String, String> settings, CoreSplit cores)
             throws IOException, InterruptedException;
 
     /**
-     * Finds a build.
+     * Finds the broker distribution that the user has named.
      *
      * @param location {@code kafka}, a folder with Tailrace or Apache Kafka, a {@code tailrace.jar}, or a class path
-     * @throws IllegalArgumentException if there is no build
+     * @throws IllegalArgumentException if the location has neither Tailrace nor Apache Kafka
      */
     static Build find(String location, PrintStream err) throws IOException, InterruptedException {
         if (location.equals(OwnBrokers.KAFKA)) {

@@ -12,10 +12,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Pins the brokers and the load to separate cores with {@code taskset} (Linux), so that they do not compete.
+ * Pins the brokers and the load generator to separate cores with {@code taskset} (Linux), so that they do not compete.
  *
  * @param brokers the brokers' cores as a {@code taskset} list; empty if nothing is pinned
- * @param load the load's cores, in the same form
+ * @param load the load generator's cores, in the same form
  * @param description a description of the split, or the reason why there is none
  */
 public record CoreSplit(String brokers, String load, String description) {
@@ -24,7 +24,7 @@ public record CoreSplit(String brokers, String load, String description) {
     private static final String ALLOWED = "Cpus_allowed_list:";
 
     /**
-     * Splits the cores that this process may use.
+     * Divides the cores that this process may use between the brokers and the load generator.
      *
      * @param wanted cores for the brokers, such as {@code 0,2-3}; {@code all} to pin nothing; empty for the first half
      */
@@ -66,7 +66,7 @@ public record CoreSplit(String brokers, String load, String description) {
         return new CoreSplit("", "", reason);
     }
 
-    /** Parses a list such as {@code 0,2-3}. */
+    /** Parses a list of CPU cores such as {@code 0,2-3}. */
     private static Set<Integer> cores(String list) {
         Set<Integer> cores = new TreeSet<>();
         try {
@@ -86,12 +86,15 @@ public record CoreSplit(String brokers, String load, String description) {
         return cores.stream().map(String::valueOf).collect(Collectors.joining(","));
     }
 
-    /** Returns the words that precede a broker's command to pin it. */
+    /** Returns the {@code taskset} arguments to put before a broker's command, or none if the broker is not pinned. */
     List<String> prefix() {
         return brokers.isEmpty() ? List.of() : List.of("taskset", "-c", brokers);
     }
 
-    /** Pins all current and future threads of this process to the load's cores. */
+    /**
+     * Pins all current and future threads of this process, the load generator, to the cores that the brokers do not
+     * use.
+     */
     void pinLoad() throws IOException, InterruptedException {
         if (load.isEmpty()) {
             return;

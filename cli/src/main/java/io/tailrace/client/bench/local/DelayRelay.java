@@ -17,14 +17,18 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Forwards TCP connections from one loopback address to another, and delays the bytes in each direction.
+ * A TCP proxy on the loopback interface that delays the bytes in each direction, to simulate network latency between
+ * nodes.
  *
- * <p>It needs no privileges and no kernel module. Both connections have no delay of their own, so a small socket buffer
- * does not limit the rate as it would on a real link. Thread-safe.
+ * <p>It needs no privileges and no kernel module. Unlike on a real link, a small socket buffer does not limit the
+ * throughput, because TCP itself sees no delay on either side of the proxy. Thread-safe.
  */
 final class DelayRelay implements Closeable {
 
-    /** The bytes in flight in one direction, like Linux's largest send buffer. At this limit, the relay stops reading. */
+    /**
+     * The maximum number of delayed bytes in one direction; at this limit the relay stops reading. It equals the
+     * largest default send buffer of Linux.
+     */
     private static final int MAX_IN_FLIGHT_BYTES = 4 << 20;
 
     private static final int READ_BYTES = 128 << 10;
@@ -73,12 +77,15 @@ final class DelayRelay implements Closeable {
                 start(() -> relay(accepted));
             }
         } catch (IOException closed) {
-            // The listener was closed. After any other failure the nodes lose their connections, and the workload
-            // reports that.
+            // Normally close() has closed the listener. Any other failure needs no handling here: the nodes can no
+            // longer connect, and the workload reports that.
         }
     }
 
-    /** Relays one connection until either end closes it. Nodes do not use half-closed connections. */
+    /**
+     * Relays one connection until either end closes it. Half-closed connections are not supported, because brokers do
+     * not use them.
+     */
     private void relay(Socket accepted) {
         try (accepted;
                 Socket connected = new Socket(destination.getAddress(), destination.getPort())) {
@@ -87,11 +94,11 @@ final class DelayRelay implements Closeable {
             start(new Direction(connected, accepted)::forward);
             new Direction(accepted, connected).forward();
         } catch (IOException refused) {
-            // The destination is not up. The closed socket makes the other node try again.
+            // The destination node is not listening yet. Closing the accepted socket makes the connecting node retry.
         }
     }
 
-    /** Stops accepting connections. Those that exist end with their nodes. */
+    /** Stops accepting connections. Existing connections stay open until the connected nodes exit. */
     @Override
     public void close() throws IOException {
         listener.close();
@@ -118,7 +125,7 @@ final class DelayRelay implements Closeable {
                     chunks.add(new Chunk(ByteBuffer.wrap(Arrays.copyOf(buffer, count)), System.nanoTime() + delayNs));
                 }
             } catch (IOException reset) {
-                // A reset ends the stream, like a close.
+                // Treat a connection reset as the end of the stream.
             }
             chunks.add(new Chunk(ByteBuffer.allocate(0), System.nanoTime() + delayNs));
         }

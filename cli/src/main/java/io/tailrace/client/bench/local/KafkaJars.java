@@ -16,7 +16,11 @@ final class KafkaJars {
 
     private KafkaJars() {}
 
-    /** @param home a checkout of Tailrace */
+    /**
+     * Returns the directory with Apache Kafka's jars, and downloads them first if they are missing.
+     *
+     * @param home a source checkout of Tailrace
+     */
     static Path fetched(Path home, PrintStream err) throws IOException, InterruptedException {
         Path built = home.resolve("verticles/target");
         Path jars = built.resolve(NAME);

@@ -13,8 +13,8 @@ import java.util.Properties;
 import java.util.stream.Stream;
 
 /**
- * Starts Apache Kafka in combined mode, with the settings of its {@code server.properties} and the JVM flags of
- * {@code kafka-server-start.sh}.
+ * Starts Apache Kafka as both broker and controller, with the settings of its {@code server.properties} and the JVM
+ * flags of {@code kafka-server-start.sh}.
  *
  * @param jars the directory with its jars
  * @param version Kafka's version
@@ -48,7 +48,7 @@ record KafkaNode(Path jars, String version) implements Build {
             "-Dlog4j2.loggerContextFactory=org.apache.logging.log4j.simple.SimpleLoggerContextFactory",
             "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn");
 
-    /** Returns the Apache Kafka whose jars are in a directory, if there is one. */
+    /** Returns the Apache Kafka distribution whose jars are in the directory, or empty if it has no server jar. */
     static Optional<KafkaNode> in(Path jars) throws IOException {
         try (Stream<Path> files = Files.list(jars)) {
             return files.map(file -> file.getFileName().toString())
@@ -87,7 +87,7 @@ record KafkaNode(Path jars, String version) implements Build {
                 "controller.quorum.voters",
                 layout.join(peer -> peer + "@" + layout.peerHost() + ":" + (layout.peerPort(peer) + 1)));
         if (settings.containsKey(OwnBrokers.RETENTION_INTERVAL)) {
-            // Otherwise Kafka deletes nothing in its first 30 s.
+            // Without this setting, Kafka does not apply retention during its first 30 s.
             all.setProperty("log.initial.task.delay.ms", "0");
         }
         settings.forEach(all::setProperty);
@@ -101,7 +101,10 @@ record KafkaNode(Path jars, String version) implements Build {
                 Stream.concat(cores.prefix().stream(), command().stream()).toList());
     }
 
-    /** Formats a template data directory. Each start copies it, because formatting takes as long as a start. */
+    /**
+     * Runs Kafka's storage formatter once, and keeps the result as a template. Each start copies the template, because
+     * formatting takes as long as starting the broker.
+     */
     private void format(Path folder) throws IOException, InterruptedException {
         Path log = folder.resolve("format.log");
         Process format = new ProcessBuilder(Stream.of(

@@ -13,20 +13,21 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The addresses of one benchmarked cluster's nodes. Each node has a block of ports: for clients, for clients with TLS,
- * and three for the other nodes.
+ * The addresses of the nodes in one cluster under test. Each node has a block of five consecutive ports: one for
+ * plaintext clients, one for TLS clients, and three for traffic between nodes.
  *
- * @param firstPorts the first port of each node's block; a node's id is its index plus one
- * @param peerHost the host at which nodes reach each other: {@link #HOST}, or {@link #RELAY_HOST} with a delay
- * @param tls true if the nodes listen for clients with TLS too
+ * @param firstPorts the first port of each node's block; a node's id is its index in this list plus one
+ * @param peerHost the host at which nodes reach each other: {@link #HOST}, or {@link #RELAY_HOST} if a network delay is
+ *     simulated
+ * @param tls true if the nodes also listen for TLS clients
  */
 record Layout(List<Integer> firstPorts, String peerHost, boolean tls) {
 
     static final String HOST = "127.0.0.1";
 
     /**
-     * The host of the delaying relays. They use the nodes' own port numbers, because Tailrace can advertise another
-     * host to its peers, but not another port.
+     * The address of the proxies that add network delay between nodes. Each proxy listens on the same port number as
+     * its node, because Tailrace can advertise a different host to its peers, but not a different port.
      */
     static final String RELAY_HOST = "127.0.0.2";
 
@@ -34,17 +35,18 @@ record Layout(List<Integer> firstPorts, String peerHost, boolean tls) {
     private static final int BLOCK = 2 + PEER_PORTS;
 
     /**
-     * The lowest port for nodes. Their range lies below the ephemeral ports, which outgoing connections could take
-     * before a node starts.
+     * The lowest port to assign to a node. The range lies below the ephemeral ports, because an outgoing connection
+     * could take one of those before the node starts.
      */
     private static final int MIN_PORT = 10_000;
 
     private static final int MAX_PORT = 32_000;
 
     /**
-     * Finds free ports.
+     * Picks a block of free ports for each node of a cluster.
      *
-     * @param taken the blocks of other layouts, whose nodes may not run yet. The new blocks are added
+     * @param taken the first ports of the blocks that are reserved for other clusters, which may not have started yet;
+     *     the new blocks are added to it
      */
     static Layout find(int nodes, String peerHost, boolean tls, Set<Integer> taken) throws IOException {
         List<Integer> firstPorts = new ArrayList<>();
@@ -84,7 +86,7 @@ record Layout(List<Integer> firstPorts, String peerHost, boolean tls) {
         return "localhost:" + (firstPorts.get(id - 1) + 1);
     }
 
-    /** Returns the first of a node's ports for other nodes. */
+    /** Returns the first of the three ports on which the node listens for other nodes. */
     int peerPort(int id) {
         return firstPorts.get(id - 1) + 2;
     }
@@ -98,7 +100,7 @@ record Layout(List<Integer> firstPorts, String peerHost, boolean tls) {
         return join(id -> tls ? tlsAddress(id) : plainAddress(id));
     }
 
-    /** Returns one entry for each node, separated by commas. */
+    /** Applies the function to each node's id, and joins the results with commas. */
     String join(Function<Integer, String> entry) {
         return ids().stream().map(entry).collect(Collectors.joining(","));
     }

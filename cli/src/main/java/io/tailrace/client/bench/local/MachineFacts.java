@@ -36,7 +36,7 @@ final class MachineFacts {
                 "Java " + System.getProperty("java.runtime.version"));
     }
 
-    /** Returns an entry of {@code /proc/meminfo}. */
+    /** Returns an entry of {@code /proc/meminfo} in GiB, or empty if it is not available. */
     static Optional<Long> gibibytes(String key) throws IOException {
         return value("/proc/meminfo", key).map(kib -> Long.parseLong(kib.replaceAll("[^0-9]", "")) >> 20);
     }
@@ -52,7 +52,7 @@ final class MachineFacts {
                 .map(line -> line.substring(line.indexOf(':') + 1).strip());
     }
 
-    /** Describes a directory's file system and its time to sync 4 KiB. */
+    /** Describes a directory's file system for the report, with the measured time of an fdatasync of 4 KiB. */
     static String disk(Path folder) throws IOException {
         Path file = folder.resolve("synced");
         long[] tookNs = new long[SYNCS];

@@ -29,12 +29,13 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Runs this Tailrace and its peers on free ports with empty directories. They start with the first workload that needs
- * them. When this object is closed or the process ends, they stop and their files are deleted.
+ * Runs the brokers to compare, this build of Tailrace and the other selected builds, on free ports and with empty
+ * directories. They start when the first workload needs them. When this object is closed or the process exits, they are
+ * stopped and their files are deleted.
  */
 public final class OwnBrokers implements Bench.Running, AutoCloseable {
 
-    /** The location of the Apache Kafka that the build fetches. */
+    /** The value of {@code --peer} that selects the Apache Kafka release which Maven downloads. */
     public static final String KAFKA = "kafka";
 
     static final String RETENTION_INTERVAL = "log.retention.check.interval.ms";
@@ -44,10 +45,12 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
     /**
      * The brokers to start.
      *
-     * @param peers the other builds, each as {@code LOCATION} or {@code NAME=LOCATION}; see {@link Build#find}
+     * @param peers the builds to compare with, each as {@code LOCATION} or {@code NAME=LOCATION}; see
+     *     {@link Build#find}
      * @param nodes the number of nodes in each cluster
      * @param delaysMs round-trip times between nodes. Each build runs as one cluster for each of them
-     * @param disks the disks of each cluster's nodes, of which the last applies to all further nodes; empty for none
+     * @param disks the simulated disk of each node in a cluster; the last entry also applies to all further nodes.
+     *     Empty to use the real disk
      * @param tls true if clients use TLS
      * @param options further settings for all builds of Tailrace
      * @param parent the folder for the data of all nodes
@@ -84,7 +87,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         }
     }
 
-    /** A node, as a target of its own with a start command. */
+    /** One node of a cluster under test. {@code target} describes this node alone, with its start command. */
     private record Node(Target target, Path folder) {}
 
     private record Side(String name, Layout layout, List<Node> nodes) {}
@@ -106,7 +109,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         this.err = err;
     }
 
-    /** Fetches missing jars and prepares all nodes for their start. */
+    /** Downloads missing jars, and prepares the directories and start scripts of all nodes. It does not start them. */
     public static OwnBrokers prepare(Choice choice, Bench.Plan plan, PrintStream err)
             throws IOException, InterruptedException {
         if (choice.tls() && !plan.supportsTls()) {
@@ -221,7 +224,10 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         }
     }
 
-    /** Returns the targets without starting them. Only a single node has a start command. */
+    /**
+     * Returns the brokers to compare, without starting them. A single-node broker comes with its start command; a
+     * cluster has none.
+     */
     public List<Target> startable() {
         return sides.stream().map(side -> target(side, List.of())).toList();
     }
@@ -238,12 +244,15 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
                 side.nodes().stream().map(Node::folder).toList());
     }
 
-    /** Returns the test conditions by heading. */
+    /** Returns the test conditions for the report, such as the machine and the disk, keyed by their heading. */
     public Map<String, String> facts() {
         return facts;
     }
 
-    /** Starts one cluster after the other, because many JVMs that start at once can miss their timeouts. */
+    /**
+     * Starts all brokers and returns them. Clusters start one after the other, because nodes can miss their timeouts
+     * when many JVMs start at once.
+     */
     @Override
     public List<Target> targets() throws Exception {
         List<Target> targets = new ArrayList<>();
@@ -294,7 +303,8 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(atExit);
         } catch (IllegalStateException exiting) {
-            // The process was interrupted, and the hook has nothing left to do.
+            // The JVM is already shutting down. The hook stays registered, which is harmless because the cleanup is
+            // done.
         }
     }
 

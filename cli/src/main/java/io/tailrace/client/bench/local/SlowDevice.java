@@ -25,7 +25,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 public final class SlowDevice {
 
-    /** The line that the program prints when the file can be used. */
+    /** The line that this program prints to tell its parent that the FUSE file is ready. */
     static final String READY = "ready";
 
     private static final int FORGET = 2;
@@ -39,7 +39,10 @@ public final class SlowDevice {
     private static final int BATCH_FORGET = 42;
     private static final int ENOSYS = 38;
 
-    /** FUSE_ASYNC_READ, FUSE_BIG_WRITES, FUSE_ASYNC_DIO and FUSE_MAX_PAGES. */
+    /**
+     * The FUSE capabilities that this server announces: FUSE_ASYNC_READ, FUSE_BIG_WRITES, FUSE_ASYNC_DIO and
+     * FUSE_MAX_PAGES.
+     */
     private static final int FEATURES = 1 | 1 << 5 | 1 << 15 | 1 << 22;
 
     private static final int FOPEN_DIRECT_IO = 1;
@@ -49,15 +52,21 @@ public final class SlowDevice {
     private static final int PAGE_BYTES = 4096;
     private static final short MAX_IN_FLIGHT = 64;
 
-    /** The kernel splits larger requests, and a cloud volume counts them in the same way. */
+    /**
+     * The maximum size of one read or write. The kernel splits larger requests, just as a cloud volume counts them as
+     * several operations.
+     */
     private static final int MAX_OPERATION_BYTES = 256 << 10;
 
     private record Response(long id, int error, List<ByteBuffer> body, long dueNs) {}
 
-    /** Decides when operations complete. The times never decrease, so responses can wait in one queue. */
+    /**
+     * Computes the completion time of each disk operation from the disk's limits and latency. These times never
+     * decrease, so a FIFO queue can hold the delayed responses.
+     */
     static final class Throttle {
 
-        /** An idle disk saves up its allowance for this long. */
+        /** The burst allowance: a disk that has been idle may use up to this much of its unused capacity at once. */
         private static final long BURST_NS = 100_000_000;
 
         private final SlowDisk disk;
@@ -87,7 +96,10 @@ public final class SlowDevice {
         this.sizeBytes = (long) disk.gibibytes() << 30;
     }
 
-    /** Takes the components of a {@link SlowDisk} as its arguments. */
+    /**
+     * Runs the FUSE server. The arguments are the components of a {@link SlowDisk}: MB/s, operations per second,
+     * latency in ms, and size in GiB.
+     */
     public static void main(String[] args) throws IOException {
         SlowDevice device = new SlowDevice(new SlowDisk(
                 Double.parseDouble(args[0]),
@@ -97,7 +109,7 @@ public final class SlowDevice {
         Thread.ofPlatform().daemon().start(device::sendDelayed);
         ByteBuffer request =
                 ByteBuffer.allocateDirect(MAX_OPERATION_BYTES + PAGE_BYTES).order(ByteOrder.nativeOrder());
-        // The read fails with ENODEV after the unmount.
+        // This loop ends when the file is unmounted, because the read then fails with ENODEV.
         while (device.requests.read(request.clear()) > 0) {
             device.handle(request);
         }
@@ -115,12 +127,12 @@ public final class SlowDevice {
             case GETATTR -> respond(id, attributes());
             case OPEN -> respond(id, struct(16).putInt(8, FOPEN_DIRECT_IO));
             case STATFS -> respond(id, struct(80));
-            case FORGET, BATCH_FORGET, INTERRUPT -> {} // These have no response.
+            case FORGET, BATCH_FORGET, INTERRUPT -> {} // FUSE expects no response to these.
             default -> send(new Response(id, -ENOSYS, List.of(), 0));
         }
     }
 
-    /** Returns a {@code fuse_init_out} for version 7.31. */
+    /** Returns the response to FUSE's INIT request, a {@code fuse_init_out} structure for protocol version 7.31. */
     private static ByteBuffer initResponse() {
         return struct(64)
                 .putInt(0, 7)
@@ -132,7 +144,10 @@ public final class SlowDevice {
                 .putShort(28, (short) (MAX_OPERATION_BYTES / PAGE_BYTES));
     }
 
-    /** Returns a {@code fuse_attr_out}: the seconds for which it is valid, the inode, size, mode and number of links. */
+    /**
+     * Returns the file's attributes as a {@code fuse_attr_out} structure. The fields set are the cache timeout, inode,
+     * size, mode and link count.
+     */
     private ByteBuffer attributes() {
         return struct(104)
                 .putLong(0, Integer.MAX_VALUE)
@@ -158,7 +173,7 @@ public final class SlowDevice {
         delayed.add(new Response(id, 0, body, dueNs));
     }
 
-    /** Returns the memory of a range of the file. It is allocated on first use. */
+    /** Returns the buffers that hold the given byte range of the in-memory file. They are allocated on first use. */
     private List<ByteBuffer> slices(long offset, int bytes) {
         List<ByteBuffer> slices = new ArrayList<>();
         for (long at = offset; at < offset + bytes; at += slices.getLast().capacity()) {
@@ -180,7 +195,8 @@ public final class SlowDevice {
                 send(response);
             }
         } catch (IOException | InterruptedException | RuntimeException e) {
-            // Without this thread, the disk's users would hang. The end of the process gives them an I/O error.
+            // Exit the process. With this thread dead, I/O on the simulated disk would hang forever; after the exit it
+            // fails with an error.
             Runtime.getRuntime().halt(1);
         }
     }
@@ -197,7 +213,7 @@ public final class SlowDevice {
                 .putInt(0, bytes)
                 .putInt(4, response.error())
                 .putLong(8, response.id()));
-        // The kernel takes a response in one call, or not at all.
+        // FUSE needs each response in a single write call, and never accepts a part of one.
         responses.write(parts.toArray(ByteBuffer[]::new));
     }
 

@@ -17,8 +17,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * A disk with the limits of a cloud volume: ext4 on a loop device, on the file of a {@link SlowDevice}. Its blocks are in
- * memory, so the machine's own disk does not disturb it.
+ * A simulated disk with the limits of a cloud volume. It is an ext4 file system on a loop device, backed by the FUSE
+ * file that a {@link SlowDevice} serves from memory. So the speed of the machine's real disk does not affect it.
  *
  * @param mbPerS the bandwidth for reads and writes together
  * @param iops the reads and writes per second
@@ -30,13 +30,16 @@ public record SlowDisk(double mbPerS, double iops, double latencyMs, int gibibyt
     private static final Map<String, Double> CLOUD = Map.of("mb", 125.0, "iops", 3000.0, "ms", 1.0, "gb", 4.0);
 
     /**
-     * Mounts the file {@code $0}, and runs the server with the FUSE connection as its standard input. The server ignores
-     * Ctrl-C, because the unmount of ext4 still needs it.
+     * A shell script that mounts FUSE on the file {@code $0}, and runs the server with the FUSE connection as its
+     * standard input. The server ignores Ctrl-C, because it must still run while the cleanup unmounts ext4.
      */
     private static final String MOUNT_AND_SERVE = "trap '' INT HUP; exec 3<>/dev/fuse && mount -i -n -c -t fuse"
             + " -o fd=3,rootmode=100000,user_id=0,group_id=0 tailrace-bench \"$0\" && exec \"$@\" <&3";
 
-    /** Parses {@code cloud}, or a list such as {@code mb=40,gb=2} of the values that differ from it. */
+    /**
+     * Parses the value of {@code --disk}: either {@code cloud} for the default limits, or a list of overrides such as
+     * {@code mb=40,gb=2}.
+     */
     public static SlowDisk parse(String text) {
         Map<String, Double> values = new HashMap<>(CLOUD);
         for (String pair : text.equals("cloud") ? new String[0] : text.split(",", -1)) {
@@ -61,7 +64,10 @@ public record SlowDisk(double mbPerS, double iops, double latencyMs, int gibibyt
         }
     }
 
-    /** Returns what this machine lacks for such disks, if anything. */
+    /**
+     * Returns the first prerequisite for simulated disks that this machine lacks, such as root access or a program.
+     * Returns empty if it has all.
+     */
     static Optional<String> missing() throws IOException {
         if (!System.getProperty("os.name").equals("Linux")) {
             return Optional.of("Linux");
@@ -93,15 +99,18 @@ public record SlowDisk(double mbPerS, double iops, double latencyMs, int gibibyt
                 Locale.ROOT, "%.1f MB/s, %,.0f operations a second, %.1f ms for each", mbPerS, iops, latencyMs);
     }
 
-    /** Mounts a new disk on an empty folder, and adds the steps that remove it. */
+    /**
+     * Creates a simulated disk and mounts it on an empty folder. The steps that remove it again are added to
+     * {@code cleanup}.
+     */
     void mount(Path folder, Cleanup cleanup) throws IOException, InterruptedException {
         Path file = Files.createFile(folder.resolveSibling(folder.getFileName() + ".device"));
         serve(file, cleanup);
         String device =
                 Programs.run("losetup", "--find", "--show", "--direct-io=on", "--sector-size=4096", file.toString());
         cleanup.add(() -> Programs.run("losetup", "--detach", device));
-        // Disable the write cache: a cloud volume has no volatile cache, so a sync sends it no flush. The kernel keeps
-        // this setting for later users of the loop device, so the cleanup restores it.
+        // Mark the device as write-through, so that fsync sends no cache flush, as on a cloud volume. The cleanup
+        // restores the default, because the setting would otherwise apply to the next user of this loop device.
         Path cache = Path.of("/sys/block", Path.of(device).getFileName().toString(), "queue/write_cache");
         Files.writeString(cache, "write through");
         cleanup.add(() -> Files.writeString(cache, "write back"));
@@ -112,7 +121,7 @@ public record SlowDisk(double mbPerS, double iops, double latencyMs, int gibibyt
 
     private void serve(Path file, Cleanup cleanup) throws IOException {
         List<String> command = new ArrayList<>(List.of("sh", "-c", MOUNT_AND_SERVE, file.toString()));
-        // Raise the server's priority, because a real disk does not wait for a free core.
+        // Give the FUSE server a higher CPU priority, because a real disk's latency does not depend on a free core.
         command.addAll(
                 List.of("nice", "-n", "-10", TailraceNode.java(), "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
         command.addAll(List.of("-Xmx32m", "-XX:MaxDirectMemorySize=" + (gibibytes + 1) + "g"));

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /**
  * Starts a Tailrace node from its jar, with the flags that {@code bin/tailrace} gives the JVM.
  *
- * @param program {@code tailrace.jar} beside its libraries, or a class path
+ * @param program the path of a {@code tailrace.jar} that lies beside its libraries, or a class path
  * @param home the folder that has {@code bin/jvm}
  */
 record TailraceNode(String program, Path home) implements Build {
@@ -24,12 +24,15 @@ record TailraceNode(String program, Path home) implements Build {
     private static final int AOT_CACHE = 25;
     private static final String SECRET = UUID.randomUUID().toString();
 
-    /** Returns a node of the running build. */
+    /** Returns the Tailrace build that this process runs from. */
     static TailraceNode ours() {
         return new TailraceNode(System.getProperty("java.class.path"), ourHome());
     }
 
-    /** Returns a node of another build. It uses that build's JVM flags if the jar is in a checkout or distribution. */
+    /**
+     * Returns the Tailrace build at the given jar or class path. If the jar is in a checkout or distribution, nodes use
+     * the JVM flags from there.
+     */
     static TailraceNode of(String program) {
         if (program.contains(File.pathSeparator)) {
             return new TailraceNode(program, ourHome());
@@ -127,7 +130,10 @@ record TailraceNode(String program, Path home) implements Build {
         return Path.of(System.getProperty("java.home"), "bin", "java").toString();
     }
 
-    /** Returns the flags for the launcher's class archive, if it matches this Java version and this jar. */
+    /**
+     * Returns the JVM flags that use the class-data archive which {@code bin/tailrace} has built. Returns none if there
+     * is no archive for this Java version and this jar.
+     */
     private static List<String> archive(Path jar) throws IOException {
         boolean isAot = Runtime.version().feature() >= AOT_CACHE;
         Path archive = jar.resolveSibling(

@@ -11,7 +11,8 @@ public final class Amount {
     private Amount() {}
 
     /**
-     * Returns the value as a plain number. Any other text is returned unchanged, so that the broker reports the error.
+     * Converts a duration or size with a unit to plain milliseconds or bytes, depending on the key. Any other value is
+     * returned unchanged, for the broker to validate.
      */
     public static String forKey(String key, String value) {
         if (Quantities.isDuration(key)) {

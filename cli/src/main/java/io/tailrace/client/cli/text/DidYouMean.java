@@ -17,7 +17,10 @@ public final class DidYouMean {
                 .orElse("");
     }
 
-    /** Returns the known name with the smallest edit distance, if that distance is small for the name's length. */
+    /**
+     * Returns the known name that is most similar to the unknown one, by edit distance. Returns empty if no name is
+     * close enough to be a likely typo.
+     */
     public static Optional<String> closest(String unknown, Collection<String> known) {
         String best = null;
         int fewest = unknown.length() < 6 ? 2 : Math.max(2, unknown.length() / 4) + 1;

@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Writes JSON without a library, whose class loading would dominate a command's run time. */
+/**
+ * A minimal JSON writer. Commands avoid a JSON library here, because loading its classes would take most of their run
+ * time.
+ */
 public final class Json {
 
     /** JSON text that is written verbatim. */

@@ -11,7 +11,10 @@ public final class Lines {
 
     private static final int BUFFER_BYTES = 64 << 10;
 
-    /** The maximum length of a line. It exceeds the record size that brokers accept, and still fits into the heap. */
+    /**
+     * The maximum length of an input line. It is larger than any record that brokers accept, but small enough for the
+     * command's heap.
+     */
     private static final int MAX_LINE_BYTES = 64 << 20;
 
     private final InputStream in;
@@ -47,7 +50,10 @@ public final class Lines {
         return line.size() == 0 ? null : line.toByteArray();
     }
 
-    /** Makes a byte available at {@link #next}, skipping the LF of a CRLF. Returns false at the end of the input. */
+    /**
+     * Refills the buffer if necessary, so that it has an unread byte at index {@link #next}. Skips the LF of a CRLF.
+     * Returns false at the end of the input.
+     */
     private boolean fill() throws IOException {
         while (true) {
             if (next == end) {

@@ -40,8 +40,8 @@ public final class Moment {
     private Moment() {}
 
     /**
-     * Parses relative to the current time and zone. It avoids loading the zone for earliest and latest, because that is
-     * slow.
+     * Parses a point in time, relative to the current time and the system's time zone. Loading the time zone is slow,
+     * so that is skipped for "earliest" and "latest".
      */
     public static long parse(String written) {
         OptionalLong end = end(written.strip().toLowerCase(Locale.ROOT));

@@ -16,8 +16,8 @@ import java.util.Properties;
  * The text of a small file, decoded with {@link Utf8Input}.
  *
  * @param text the text without a byte-order mark
- * @param certain false if the bytes are neither UTF-8 nor UTF-16. They are then read as Latin-1, which is reliable only
- *     for ASCII
+ * @param certain whether the encoding is certain. It is false if the bytes are neither UTF-8 nor UTF-16. They are then
+ *     read as Latin-1, which is reliable only for ASCII
  */
 public record TextFile(String text, boolean certain) {
 

@@ -28,8 +28,8 @@ public final class Utf8Input extends InputStream {
     }
 
     /**
-     * Detects the encoding from the first bytes. It blocks only while they could still indicate a byte-order mark or
-     * UTF-16.
+     * Returns a stream that yields the input as UTF-8. It detects the encoding from the first bytes, and waits for
+     * further bytes only while those read could begin a byte-order mark or UTF-16 text.
      */
     public static InputStream of(InputStream raw) throws IOException {
         PushbackInputStream in = new PushbackInputStream(raw, MAX_MARK_BYTES);
@@ -54,7 +54,7 @@ public final class Utf8Input extends InputStream {
             return new Utf8Input(in, b0 == 0xFF ? UTF_16LE : UTF_16BE);
         }
         in.unread(first, 0, count);
-        // Without a mark, ASCII text in UTF-16 has a zero in every second byte.
+        // Detect UTF-16 without a byte-order mark: ASCII text then has a zero in every second byte.
         if (count == MAX_MARK_BYTES && b0 != 0 && b1 == 0 && first[2] != 0 && first[3] == 0) {
             return new Utf8Input(in, UTF_16LE);
         }
@@ -86,7 +86,7 @@ public final class Utf8Input extends InputStream {
                 return -1;
             }
             int count = kept + Math.max(0, read);
-            // Keep a high surrogate until its low surrogate arrives.
+            // If the chunk ends with a high surrogate, hold it back until its low surrogate has been read.
             kept = read >= 0 && Character.isHighSurrogate(chars[count - 1]) ? 1 : 0;
             bytes = new String(chars, 0, count - kept).getBytes(UTF_8);
             at = 0;

@@ -24,7 +24,8 @@ public record Address(String host, int port) {
     }
 
     private static Address of(String written) {
-        int scheme = written.indexOf("://"); // as in listeners=PLAINTEXT://localhost:9092
+        // Accept and ignore a prefix such as PLAINTEXT://, as in Kafka's listeners.
+        int scheme = written.indexOf("://");
         String text = scheme < 0 ? written : written.substring(scheme + 3);
         int colon = text.lastIndexOf(':');
         boolean hasPort = colon >= 0 && (text.indexOf(':') == colon || text.charAt(Math.max(0, colon - 1)) == ']');
@@ -43,7 +44,7 @@ public record Address(String host, int port) {
                 return port;
             }
         } catch (NumberFormatException invalid) {
-            // Reported below.
+            // The exception below reports this too.
         }
         throw new CommandException(
                 "'" + digits + "' in '" + written + "' is not a valid port; write the broker as localhost:9092");

@@ -20,13 +20,16 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
-/** The brokers that a command talks to. */
+/** Sends a command's requests to the brokers of a cluster, and keeps one connection to each. */
 public final class Cluster implements AutoCloseable {
 
     private final List<Address> bootstrap;
     private final Security security;
 
-    /** Keyed by the address as text, because bootstrapping a record's hashCode takes longer than a request. */
+    /**
+     * The open connections. The key is the address as a string, because the first call of a record's hashCode() takes
+     * longer than a whole request.
+     */
     private final Map<String, Link> links = new HashMap<>();
 
     private final Map<Integer, Address> nodes = new TreeMap<>();
@@ -65,16 +68,16 @@ public final class Cluster implements AutoCloseable {
         try {
             return ask(address, request, answer);
         } catch (CommandException error) {
-            // Retriable, because another node may take over.
+            // An unreachable node is a retriable failure, because another node may take over its partitions or groups.
             boolean isGone =
                     error.getCause() instanceof ConnectException || error.getCause() instanceof SocketTimeoutException;
-            // For an address that a broker has advertised, the error points to advertised.listeners, because --server
-            // would not help.
+            // If the unreachable address came from the cluster's metadata, point the user to advertised.listeners
+            // instead of --server.
             String sentence = bootstrap.contains(address)
                     ? error.getMessage()
                     : "node %d says it is at %s, but %s (see advertised.listeners)"
                             .formatted(id, address, error.getMessage().replaceFirst(";.*", ""));
-            throw new CommandException(sentence, error.getCause(), isGone || error.isPassing());
+            throw new CommandException(sentence, error.getCause(), isGone || error.isRetriable());
         }
     }
 
@@ -104,7 +107,7 @@ public final class Cluster implements AutoCloseable {
                 throw failure;
             }
         }
-        // Brokers before Kafka 3.0 take one key.
+        // Fall back to the single-key form of the request, which brokers before Kafka 3.0 require.
         any(new FindCoordinatorRequestData().setKey(group), found);
         return new Coordinator()
                 .setErrorCode(found.errorCode())
@@ -114,7 +117,10 @@ public final class Cluster implements AutoCloseable {
                 .setPort(found.port());
     }
 
-    /** Returns the metadata of these topics, or of all topics for null. It creates none. */
+    /**
+     * Returns the metadata of the named topics, or of all topics if {@code names} is null. It does not auto-create
+     * topics.
+     */
     public MetadataResponseData topics(@Nullable Collection<String> names) {
         return topics(names, false);
     }
@@ -140,7 +146,7 @@ public final class Cluster implements AutoCloseable {
         return List.copyOf(nodes.keySet());
     }
 
-    /** The SASL mechanism of the login, if the brokers required one. */
+    /** Returns the SASL mechanism with which this client has logged in, or empty if it has not. */
     public Optional<String> mechanism() {
         return links.values().stream()
                 .flatMap(link -> Optional.ofNullable(link.mechanism()).stream())

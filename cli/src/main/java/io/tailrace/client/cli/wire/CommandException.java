@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** A command failed. The message is one sentence for the user, with the cause and the next step. */
 public final class CommandException extends RuntimeException {
 
-    private final boolean isPassing;
+    private final boolean isRetriable;
 
     public CommandException(String sentence) {
         this(sentence, null, false);
@@ -19,17 +19,17 @@ public final class CommandException extends RuntimeException {
         this(sentence, cause, false);
     }
 
-    /** @param isPassing whether a retry may succeed */
-    CommandException(String sentence, @Nullable Throwable cause, boolean isPassing) {
+    /** @param isRetriable whether a retry may succeed */
+    CommandException(String sentence, @Nullable Throwable cause, boolean isRetriable) {
         super(sentence, cause, false, false);
-        this.isPassing = isPassing;
+        this.isRetriable = isRetriable;
     }
 
     /** Returns the exception for an error code, with the broker's message if there is one. */
     public static CommandException refused(String what, short code, @Nullable String brokerMessage) {
         Errors error = Errors.forCode(code);
         String why = brokerMessage == null || brokerMessage.isBlank() ? error.message() : brokerMessage.strip();
-        // The broker's message usually names the resource already.
+        // Prefix the resource's name only if the broker's message does not mention it already.
         String name = what.substring(what.indexOf(' ') + 1);
         return new CommandException(
                 (why.contains(name) ? why : what + ": " + why) + (why.contains("more nodes") ? "" : nextStep(error)),
@@ -50,8 +50,8 @@ public final class CommandException extends RuntimeException {
     }
 
     /** Returns true if a retry may succeed. */
-    public boolean isPassing() {
-        return isPassing;
+    public boolean isRetriable() {
+        return isRetriable;
     }
 
     private static String nextStep(Errors error) {

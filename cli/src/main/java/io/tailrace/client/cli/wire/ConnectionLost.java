@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.cli.wire;
 
-/** A connection ended before the response, so the request may or may not have been carried out. */
+/**
+ * Thrown when a connection closes before the response has arrived. The broker may or may not have carried out the
+ * request.
+ */
 final class ConnectionLost extends RuntimeException {
 
     ConnectionLost(String sentence, Throwable cause) {

@@ -28,11 +28,16 @@ final class Dial {
         }
     }
 
-    /** Tries each address of the host in turn; localhost has two. */
+    /**
+     * Connects to the first of the host's IP addresses that accepts. For example, localhost has an IPv4 and an IPv6
+     * address.
+     */
     private static Socket connect(Address to) throws IOException {
         IOException first = null;
         for (InetAddress address : Names.resolve(to.host())) {
-            Socket socket = new Socket(Proxy.NO_PROXY); // as in Kafka's clients; the default proxy selector reads files
+            // Bypass proxies, as Kafka's clients do. That also saves the time in which the default proxy selector reads
+            // its files.
+            Socket socket = new Socket(Proxy.NO_PROXY);
             try {
                 socket.connect(new InetSocketAddress(address, to.port()), CONNECT_TIMEOUT_MS);
                 return socket;

@@ -30,7 +30,10 @@ final class Link implements AutoCloseable {
     private static final int REQUEST_TIMEOUT_MS = 30_000;
     private static final int MAX_RESPONSE_BYTES = 256 << 20;
 
-    /** The first bytes of a TLS alert and of an HTTP response, as they appear in the length field. */
+    /**
+     * The first bytes of a TLS alert and of an HTTP response. Finding them in a response's length field shows that the
+     * port speaks another protocol.
+     */
     private static final int TLS_ALERT = 0x1503;
 
     private static final int HTTP = 0x48545450;
@@ -56,8 +59,8 @@ final class Link implements AutoCloseable {
         if (login == null || !login.mechanism().equals(Security.ANY_MECHANISM)) {
             return open(address, security, login);
         }
-        // The user may have credentials for only one mechanism. Use PLAIN only if the broker has no SCRAM, because it
-        // sends the password.
+        // No mechanism was chosen, so try both SCRAM mechanisms: the user may have credentials for only one. Fall back
+        // to PLAIN only if the broker supports neither, because PLAIN sends the password itself.
         CommandException refused = null;
         for (String mechanism : List.of("SCRAM-SHA-512", "SCRAM-SHA-256")) {
             try {
@@ -198,7 +201,7 @@ final class Link implements AutoCloseable {
         try {
             socket.close();
         } catch (IOException alreadyGone) {
-            // The socket is unusable either way.
+            // Ignore the failure, because the socket is no longer needed.
         }
     }
 }

@@ -4,7 +4,10 @@ package io.tailrace.client.cli.wire;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 
-/** Resolves host names without the JDK's search for resolver providers, which would dominate a short command. */
+/**
+ * Resolves host names. It bypasses the JDK's search for resolver providers, which would take most of a short command's
+ * run time.
+ */
 final class Names {
 
     private static final byte[] LOOPBACK_4 = {127, 0, 0, 1};
@@ -14,7 +17,7 @@ final class Names {
 
     static InetAddress[] resolve(String host) throws UnknownHostException {
         if (host.equalsIgnoreCase("localhost")) {
-            // RFC 6761: it is always the loopback, so no lookup is needed.
+            // By RFC 6761, localhost is always the loopback address, so no lookup is needed.
             return new InetAddress[] {
                 InetAddress.getByAddress(host, LOOPBACK_4), InetAddress.getByAddress(host, LOOPBACK_6)
             };

@@ -2,8 +2,8 @@
 package io.tailrace.client.cli.wire;
 
 /**
- * The versions of the requests that commands send. It replaces {@code ApiKeys} of kafka-clients, which would load every
- * message class.
+ * The protocol versions of the requests that commands send. This table is used instead of {@code ApiKeys} of
+ * kafka-clients, which is slow to initialize because it loads every message class.
  */
 final class RequestVersions {
 
@@ -11,8 +11,8 @@ final class RequestVersions {
 
     /** Each row has the API key, the newest version that commands support, and the first flexible version. */
     private static final int[][] TABLE = {
-        {0, 12, 9}, // Produce; version 13 uses topic ids
-        {1, 12, 12}, // Fetch; version 13 uses topic ids
+        {0, 12, 9}, // Produce; stays at version 12, because 13 needs topic ids
+        {1, 12, 12}, // Fetch; stays at version 12, because 13 needs topic ids
         {2, 7, 6}, // ListOffsets
         {3, 12, 9}, // Metadata
         {8, 9, 8}, // OffsetCommit
@@ -44,7 +44,7 @@ final class RequestVersions {
         {50, 0, 0}, // DescribeUserScramCredentials
         {51, 0, 0}, // AlterUserScramCredentials
         {55, 2, 0}, // DescribeQuorum
-        {60, 2, 0}, // DescribeCluster; fenced nodes need version 2
+        {60, 2, 0}, // DescribeCluster; version 2 can list fenced nodes
         {69, 1, 0}, // ConsumerGroupDescribe
         {77, 1, 0}, // ShareGroupDescribe
         {90, 1, 0}, // DescribeShareGroupOffsets
@@ -57,7 +57,9 @@ final class RequestVersions {
         return (short) row(api)[1];
     }
 
-    /** Returns the request header's version. The response header's version is one less. */
+    /**
+     * Returns the version of the request header for this API and version. The response header's version is one less.
+     */
     static short header(short api, short version) {
         return (short) (version >= row(api)[2] ? 2 : 1);
     }

@@ -11,7 +11,7 @@ public final class Retry {
     private static final long INITIAL_BACKOFF_MS = 20;
     private static final long MAX_BACKOFF_MS = 500;
 
-    /** Longer than an election, and as long as a user should wait without output. */
+    /** How long to retry. It covers a leader election, and is about as long as a user should wait without output. */
     private static final long TIMEOUT_MS = 8_000;
 
     private Retry() {}
@@ -29,7 +29,7 @@ public final class Retry {
             try {
                 return attempt.get();
             } catch (CommandException error) {
-                if (!error.isPassing() || System.nanoTime() > deadlineNs) {
+                if (!error.isRetriable() || System.nanoTime() > deadlineNs) {
                     throw error;
                 }
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pauseMs));

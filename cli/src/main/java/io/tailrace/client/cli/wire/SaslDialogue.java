@@ -76,7 +76,7 @@ final class SaslDialogue {
             } else if (callback instanceof PasswordCallback it) {
                 it.setPassword(login.password().toCharArray());
             }
-            // The remaining callback asks for extensions, which only delegation tokens use.
+            // Ignore the only other callback, for SCRAM extensions, which just delegation tokens need.
         }
     }
 

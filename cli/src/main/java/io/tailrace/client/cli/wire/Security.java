@@ -19,7 +19,7 @@ import javax.net.ssl.TrustManagerFactory;
 /** The TLS and SASL settings from the properties of Kafka's clients. */
 public final class Security {
 
-    /** A placeholder mechanism that selects the best one that the broker supports. */
+    /** A pseudo-value for {@code sasl.mechanism} that makes the client try the mechanisms in order of strength. */
     public static final String ANY_MECHANISM = "ANY";
 
     private static final String PROTOCOL = "security.protocol";
@@ -35,7 +35,8 @@ public final class Security {
 
     private static Optional<Login> readLogin(Map<String, String> properties) {
         Map<String, String> mine = new HashMap<>(properties);
-        mine.put(PROTOCOL, "SASL_PLAINTEXT"); // parse only the login here; TLS is set up separately
+        // override the protocol so that only the login is parsed, and not the TLS settings
+        mine.put(PROTOCOL, "SASL_PLAINTEXT");
         try {
             return ClientSecurity.of(mine).login();
         } catch (RuntimeException unusable) {

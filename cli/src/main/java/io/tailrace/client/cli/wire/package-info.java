@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * A minimal Kafka client for short commands: blocking sockets on the main thread, and the messages of kafka-clients.
- * Vert.x or kafka-clients' own network code would be most of a command's cost. Every failure is a
+ * Starting Vert.x or the network layer of kafka-clients would take most of a command's run time. Every failure is a
  * {@link io.tailrace.client.cli.wire.CommandException}, which names the next step.
  */
 @NullMarked

@@ -53,7 +53,7 @@ public final class Help {
         return columns(rows);
     }
 
-    /** Formats two columns. An overlong first cell gets its own line. */
+    /** Formats rows of a name and a description as two aligned columns. A name that is too long gets its own line. */
     public static String columns(List<String[]> rows) {
         int left = rows.stream()
                         .mapToInt(row -> row[0].length())
@@ -88,7 +88,10 @@ public final class Help {
         return wrapped.toString();
     }
 
-    /** Prints the help or the version if the command asks for one. Returns true if so; the command must then not run. */
+    /**
+     * Prints the help or the version if the command line has {@code --help} or {@code --version}. Returns true in that
+     * case, and the command must then not run.
+     */
     public static boolean printIfAsked(
             Parser.Parsed parsed, List<Verb> verbs, List<Option> common, Supplier<String> version, PrintStream out) {
         if (parsed.options().containsKey("--help")) {

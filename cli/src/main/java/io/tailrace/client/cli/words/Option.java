@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
  * @param names its spellings, such as {@code -p} and {@code --partitions}; the last is the canonical one
  * @param value the placeholder of its value, such as {@code N}, or null for a flag
  * @param about one line of help
- * @param elsewhere its names in Kafka's tools, kcat or rpk, which are accepted but not shown in the help
+ * @param aliases its names in Kafka's tools, kcat or rpk, which are accepted but not shown in the help
  */
-public record Option(List<String> names, @Nullable String value, String about, List<String> elsewhere) {
+public record Option(List<String> names, @Nullable String value, String about, List<String> aliases) {
 
     /** Returns an option with a value. {@code names} are separated by spaces. */
     public static Option of(String names, String value, String about) {
@@ -25,12 +25,12 @@ public record Option(List<String> names, @Nullable String value, String about, L
     }
 
     /** Returns a copy with hidden aliases, which are separated by spaces. */
-    public Option elsewhere(String names) {
+    public Option aliases(String names) {
         return new Option(this.names, value, about, List.of(names.split(" ")));
     }
 
     boolean isCalled(String name) {
-        return names.contains(name) || elsewhere.contains(name);
+        return names.contains(name) || aliases.contains(name);
     }
 
     String name() {

@@ -9,12 +9,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Separates options from words: {@code --name value}, {@code --name=value}, {@code -n value}, {@code -nvalue}, {@code -abc}.
- * After {@code --} nothing is an option.
+ * Separates the options of a command line from its positional arguments. It accepts {@code --name value},
+ * {@code --name=value}, {@code -n value}, {@code -nvalue} and {@code -abc}. Everything after {@code --} is positional.
  */
 final class OptionReader {
 
-    /** @param options the values by canonical option name; a flag's value is its name */
+    /**
+     * The positional arguments and the options of a command line.
+     *
+     * @param options the values by canonical option name; a flag's value is its name
+     */
     record Read(List<String> words, Map<String, List<String>> options) {}
 
     private final List<Option> known;

@@ -20,7 +20,7 @@ public final class Parser {
 
     private static final Set<String> LISTS = Set.of("list", "ls");
 
-    /** Maps verbs of other tools to their possible equivalents here. */
+    /** Maps subcommand names that other tools use, such as {@code rm}, to the subcommands that they may mean here. */
     private static final Map<String, List<String>> VERB_ALIASES = Map.of(
             "add", List.of("create", "set"),
             "create", List.of("set"),
@@ -44,19 +44,23 @@ public final class Parser {
     }
 
     /**
-     * Returns a parser that rejects the subcommand names of other tools. Otherwise {@code stop list} would be accepted
-     * as {@code stop}.
+     * Returns a parser that does not accept other tools' subcommand names as aliases. With aliases, a mistake such as
+     * {@code stop list} would run {@code stop}.
      */
     public static Parser withoutAliases(List<Verb> verbs, List<Option> common) {
         return new Parser(verbs, common, false);
     }
 
-    /** Returns the words that are not options. The first one selects the command. */
+    /** Returns the arguments that are not options. The first of them is the command's name. */
     public static List<String> words(List<String> typed, List<Option> common) {
         return OptionReader.lenient(common).read(typed).words();
     }
 
-    /** @throws MisuseException if the command line is invalid */
+    /**
+     * Parses the arguments into a command, its positional arguments and its options.
+     *
+     * @throws MisuseException if the command line is invalid
+     */
     public Parsed parse(List<String> typed) {
         List<Option> all = new ArrayList<>(common);
         verbs.forEach(verb -> all.addAll(verb.options()));
@@ -79,8 +83,8 @@ public final class Parser {
     }
 
     /**
-     * Returns the command that a second word names, including aliases from other tools. An alias needs a further
-     * argument, so {@code topics rm} alone describes the topic "rm".
+     * Returns the subcommand that the second word of the command line names, also by another tool's alias. An alias
+     * counts only if a further argument follows, so {@code topics rm} alone describes the topic named "rm".
      */
     private Optional<Verb> named(String word, boolean hasMore) {
         Optional<Verb> exact =

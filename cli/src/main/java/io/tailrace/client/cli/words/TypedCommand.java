@@ -48,7 +48,7 @@ public record TypedCommand(
         return options.getOrDefault(option, List.of());
     }
 
-    /** Returns the comma-separated items of all values of an option. */
+    /** Returns the values of a repeatable option, each split at its commas. */
     public List<String> items(String option) {
         return all(option).stream().flatMap(it -> Stream.of(it.split(","))).toList();
     }

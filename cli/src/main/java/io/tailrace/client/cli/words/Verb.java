@@ -32,13 +32,19 @@ public record Verb(String name, String takes, String about, List<Option> options
         return space < 0 ? name : name.substring(0, space);
     }
 
-    /** Returns the second word of the name, or an empty string. */
+    /**
+     * Returns the subcommand's name, such as {@code create} for {@code topics create}, or an empty string for a
+     * top-level command.
+     */
     public String second() {
         int space = name.indexOf(' ');
         return space < 0 ? "" : name.substring(space + 1);
     }
 
-    /** Returns the option with which other tools pass this command's first argument, such as {@code --topic orders}. */
+    /**
+     * Returns the option that is accepted in place of this command's first positional argument, such as
+     * {@code --topic orders}. Users of Kafka's tools are used to that form.
+     */
     Optional<Option> subject() {
         return Stream.of("topic", "group")
                 .filter(name -> words().findFirst()

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The names and options of commands, as data for the parser, the help and the shell's completion. */
+/** Describes commands and their options as data, from which the parser, the help and the shell completion work. */
 @NullMarked
 package io.tailrace.client.cli.words;
 

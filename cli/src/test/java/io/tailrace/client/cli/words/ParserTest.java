@@ -24,7 +24,7 @@ class ParserTest {
                             "TOPIC...",
                             "",
                             call -> 0,
-                            Option.of("-p --partitions", "N", "").elsewhere("--num"),
+                            Option.of("-p --partitions", "N", "").aliases("--num"),
                             Option.flag("-q --quiet", "")),
                     new Verb("topics delete", "TOPIC...", "", call -> 0)),
             COMMON);
