@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
 public sealed interface AdminRequest extends GroupRequest {
 
     /**
-     * Lists the groups of the partition. Answered with {@link Listed}.
+     * Lists the groups that this {@code __consumer_offsets} partition stores. Answered with {@link Listed}.
      *
-     * @param states in lower case; empty for all
-     * @param types in lower case; empty for all
+     * @param states the group states to list, in lower case; empty for all
+     * @param types the group types to list, in lower case; empty for all
      */
     record ListGroups(Set<String> states, Set<String> types) implements AdminRequest {
         @Override
@@ -30,7 +30,10 @@ public sealed interface AdminRequest extends GroupRequest {
 
     record Listing(String groupId, String protocolType, String state, String type) {}
 
-    /** Lists every committed offset of the partition. Answered with {@link Positions}. */
+    /**
+     * Lists the committed offsets of all groups that this {@code __consumer_offsets} partition stores. Answered with
+     * {@link Positions}.
+     */
     record ListPositions() implements AdminRequest {
         @Override
         public String groupId() {
@@ -47,7 +50,8 @@ public sealed interface AdminRequest extends GroupRequest {
     record Describe(GroupType type, String groupId) implements AdminRequest {}
 
     /**
-     * Copies the members of a group in another cluster into a new or empty classic group. Answered with {@link Done}.
+     * Imports the members of a group from another cluster into a new or empty classic group, when clients are switched
+     * over to this cluster. Answered with {@link Done}.
      */
     record TakeOver(String groupId, DescribedGroup original) implements AdminRequest {
         @Override

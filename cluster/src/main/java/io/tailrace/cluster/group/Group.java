@@ -31,10 +31,16 @@ public interface Group {
         return false;
     }
 
-    /** Checks a commit. In classic groups it also counts as a heartbeat, as in Kafka. */
+    /**
+     * Returns NONE if the sender may commit offsets for this group, and otherwise the error. In a classic group the
+     * commit also counts as a heartbeat, as in Kafka.
+     */
     Errors acceptCommit(OffsetRequest.Commit commit, Turn<GroupAnswer, GroupFollowUp> turn);
 
-    /** Checks a request for offsets. Only members of the newer protocols send a member id and an epoch. */
+    /**
+     * Returns NONE if the sender may fetch the group's offsets, and otherwise the error. Only members of consumer and
+     * streams groups send a member id and epoch to check.
+     */
     Errors acceptFetch(OffsetRequest.Fetch fetch);
 
     /** Checks whether individual offsets may be deleted. The offsets of subscribed topics are never deleted. */
@@ -44,7 +50,8 @@ public interface Group {
     Errors acceptDelete();
 
     /**
-     * Returns true if a member reads this topic, or if the subscriptions are unknown, as with foreign protocol types.
+     * Returns true if a member subscribes to this topic. Also returns true if the coordinator cannot read the
+     * subscriptions, as with a protocol type other than {@code consumer}.
      */
     boolean mayReadTopic(String topic);
 

@@ -13,10 +13,11 @@ import org.apache.kafka.common.protocol.Errors;
  *
  * <p><b>Which kind handles a request.</b> The kind of the group that exists under this id, if it {@linkplain #serves
  * serves} the request (a consumer group may serve classic joins, for migration); else the first kind registered that
- * serves it. That kind then meets a group of another kind under the id, and either takes it over
- * ({@link GroupTable#put} replaces) or answers with the error that Kafka gives.
+ * serves it. In the second case, a group of another kind may already exist under the id. The chosen kind then either
+ * replaces it ({@link GroupTable#put}) or returns the same error as Kafka.
  *
- * <p>The rules of {@link io.tailrace.cluster.coordinator.CoordinatorState} hold: replicated state changes in {@link #apply} alone.
+ * <p>The rules of {@link io.tailrace.cluster.coordinator.CoordinatorState} hold: replicated state changes in
+ * {@link #apply} alone.
  */
 public interface GroupKind {
 
@@ -37,7 +38,7 @@ public interface GroupKind {
 
     default void onTimer(TimerKey timer, Turn<GroupAnswer, GroupFollowUp> turn) {}
 
-    /** Returns true if this kind registered the follow-up. */
+    /** Returns true if this group protocol has registered the given write callback, and so must receive it. */
     boolean owns(GroupFollowUp followUp);
 
     default void onDurable(GroupFollowUp followUp, Turn<GroupAnswer, GroupFollowUp> turn) {}

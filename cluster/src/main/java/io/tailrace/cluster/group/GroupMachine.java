@@ -46,7 +46,10 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
     /** The estimated heap size of a parsed record and its key, without their variable parts. */
     private static final int RECORD_BYTES = 400;
 
-    /** Heap bytes for each serialized byte of a parsed assignment. Classic groups keep their assignments unparsed. */
+    /**
+     * The estimated heap bytes for each serialized byte of a group record whose assignments are parsed into objects.
+     * Classic groups keep their assignments as bytes, and use the lower {@code CLASSIC_FACTOR}.
+     */
     private static final int PARSED_FACTOR = 8;
 
     private static final int CLASSIC_FACTOR = 2;
@@ -59,8 +62,8 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
     private final ClassicKind classic;
 
     /**
-     * The estimated heap size of each live record that is not an offset, by key. Counting records works for every kind
-     * of group.
+     * The estimated heap size of the state that each group record has created, by record key. Offsets are counted
+     * elsewhere. Estimating from the records works for every group protocol.
      */
     private final JournaledMap<ApiMessage, Long> recordBytes;
 
@@ -71,7 +74,8 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
     private Uuid lastTopicId = Uuid.ZERO_UUID;
 
     /**
-     * @param furtherKinds factories for the kinds other than classic, in the order in which they are offered a request
+     * @param furtherKinds factories for the group protocols other than classic. A request goes to the first protocol in
+     *     this order that can handle it
      */
     public GroupMachine(
             GroupRules rules,
@@ -235,7 +239,8 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
 
     @Override
     public void onLoaded(Turn<GroupAnswer, GroupFollowUp> turn) {
-        // Offsets can outlive the records of their group. They need a group in order to expire.
+        // The log may hold offsets of a group whose own record is gone. Create an empty group for them, because offsets
+        // are expired group by group.
         offsets.groupIds().forEach(this::addOffsetGroup);
         kinds.forEach(kind -> kind.onLoaded(turn));
         turn.setTimer(OwnTimer.EXPIRE, rules.expiryCheckMs());

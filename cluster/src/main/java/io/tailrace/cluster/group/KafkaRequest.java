@@ -26,8 +26,9 @@ public record KafkaRequest(String groupId, ApiMessage message, Client client) im
      *
      * @param host as Kafka writes it: a slash and the address
      * @param apiVersion of the request
-     * @param uniqueText makes the id of a new member unique
-     * @param mayDescribe whether the client is authorized to describe a topic; patterns match no other topics
+     * @param uniqueText a unique suffix for the id of a new member
+     * @param mayDescribe tests whether the client is authorized to describe a topic. A regex subscription matches only
+     *     such topics
      */
     public record Client(String id, String host, short apiVersion, String uniqueText, Predicate<String> mayDescribe) {
 

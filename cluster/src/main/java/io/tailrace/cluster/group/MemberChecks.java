@@ -54,7 +54,11 @@ public record MemberChecks(String kind, String unit, int maxSize) {
         return existing.type() == GroupType.CLASSIC && existing.isEmpty();
     }
 
-    /** @param existing the group that has the id, which is of another kind; null if there is none */
+    /**
+     * Returns the GROUP_ID_NOT_FOUND error for an id that names no group of this protocol.
+     *
+     * @param existing the group of another protocol that has this id; null if there is none
+     */
     public Refusal notFound(String groupId, @Nullable Group existing) {
         return new Refusal(
                 Errors.GROUP_ID_NOT_FOUND,

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * The common part of consumer, streams and share groups: members, epochs and target assignments as stored in the log.
  * The coordinator assigns, and each member converges on its target independently.
  *
- * <p>Three epochs follow one another. A change of members, subscriptions or topics raises the group epoch. The target
- * epoch is the group epoch that the target assignment was made for. Each member's own epoch follows the target epoch as
- * the member takes over its assignment.
+ * <p>There are three epochs. The group epoch is bumped when the members, their subscriptions or the topics change. The
+ * target epoch is the group epoch for which the target assignment was computed. A member's own epoch advances to the
+ * target epoch once it has revoked what it must give up.
  *
  * @param <M> members
  * @param <T> the target assignment of a member
@@ -59,7 +59,7 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
             return false;
         }
 
-        /** Returns true if the member has reached its target assignment. */
+        /** Returns true if the member has reached its target assignment of the given epoch. */
         default boolean isSettledIn(int targetEpoch) {
             return true;
         }
@@ -97,7 +97,10 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
 
     // The setters below may be called only while a log record is applied.
 
-    /** @param hash changes with the topics that the group reads */
+    /**
+     * @param hash a hash of the ids and partition counts of the subscribed topics, which detects changes of those
+     *     topics
+     */
     public void setEpoch(int next, long hash) {
         epoch.set(next);
         metadataHash.set(hash);
@@ -155,8 +158,9 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
     }
 
     /**
-     * Returns true if the group needs a new target assignment, and the last one is old enough. If the last one has a
-     * time in the future, the clock of its node was fast, and it does not delay the next one.
+     * Returns true if the target assignment is outdated, and at least {@code intervalMs} have passed since it was
+     * computed. A computation time in the future comes from a previous coordinator with a fast clock, and causes no
+     * delay.
      */
     public boolean isTargetDue(long nowMs, int intervalMs) {
         return epoch() > targetEpoch() && (nowMs < targetMs || nowMs - targetMs >= intervalMs);
@@ -230,7 +234,8 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
         if (member == null) {
             return Errors.UNKNOWN_MEMBER_ID;
         }
-        // Producers do not know STALE_MEMBER_EPOCH, and treat it as fatal.
+        // Classic members and transactional producers get ILLEGAL_GENERATION for a stale epoch. They do not know
+        // STALE_MEMBER_EPOCH, and would treat it as fatal.
         boolean asGeneration = member.usesClassic() || commit.transactional();
         if (!asGeneration && commit.apiVersion() < FIRST_COMMIT_WITH_EPOCHS) {
             return Errors.UNSUPPORTED_VERSION;

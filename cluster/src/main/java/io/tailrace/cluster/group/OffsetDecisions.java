@@ -29,12 +29,15 @@ record OffsetDecisions(
     private static final int TOMBSTONES_PER_STEP = 2_000;
 
     /**
-     * The metadata length up to which replacing an offset does not count as growth, so that the commit is accepted even
-     * when memory is short.
+     * A commit that replaces an existing offset is accepted even when the coordinator is short of memory, if its
+     * metadata string is at most this long or no longer than before.
      */
     private static final int SHORT_METADATA = 64;
 
-    /** The follow-up that resumes an unfinished clean-up. */
+    /**
+     * The remaining work of an offset clean-up that was paused. The clean-up resumes with it when the tombstones
+     * written so far are durable.
+     */
     sealed interface Remainder extends GroupFollowUp {}
 
     private record ExpiryFrom(String groupId) implements Remainder {}
@@ -48,7 +51,10 @@ record OffsetDecisions(
         }
     }
 
-    /** Returns true if the commit has an offset that the group lacks, or much longer metadata. */
+    /**
+     * Returns true if the commit would make the coordinator use more memory: it creates the group, adds an offset for a
+     * new partition, or has much longer metadata than the offset that it replaces.
+     */
     boolean grows(OffsetRequest.Commit commit) {
         return groups.get(commit.groupId()) == null
                 || commit.offsets().stream().anyMatch(offset -> {
@@ -139,7 +145,7 @@ record OffsetDecisions(
 
     private OffsetRequest.Fetched fetch(OffsetRequest.Fetch fetch) {
         Group group = groups.get(fetch.groupId());
-        // As in Kafka, any member may read the offsets of a group that does not exist: there are none.
+        // As in Kafka, a fetch for a group that does not exist succeeds, and returns no offsets.
         Errors refusal = group == null ? Errors.NONE : group.acceptFetch(fetch);
         if (refusal != Errors.NONE) {
             return new OffsetRequest.Fetched(refusal, List.of());
@@ -181,7 +187,10 @@ record OffsetDecisions(
         turn.reply(ticket, new OffsetRequest.Deleted(Errors.NONE, errors));
     }
 
-    /** Writes tombstones for all committed offsets of a group. Offsets that are only staged get none. */
+    /**
+     * Writes tombstones for all committed offsets of a group. Offsets that are pending in an open transaction get no
+     * tombstone of their own.
+     */
     void deleteAll(String groupId, Turn<GroupAnswer, GroupFollowUp> turn) {
         offsets.partitions(groupId).forEach(partition -> remove(groupId, partition, turn));
     }

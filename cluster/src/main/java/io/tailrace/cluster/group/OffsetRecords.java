@@ -35,9 +35,10 @@ final class OffsetRecords {
     }
 
     /**
-     * Drops the fields that the record's version cannot store, so that the live state equals the replayed state.
+     * Converts a record's value to an offset. Fields that the record's version cannot store are dropped, so that the
+     * state in memory equals the state after a replay.
      *
-     * @param topicId equals that of the value, and is shared between offsets
+     * @param topicId the value's topic id, as an instance that is shared between offsets to save heap
      */
     static CommittedOffset read(OffsetCommitValue value, short version, Uuid topicId) {
         return new CommittedOffset(

@@ -65,7 +65,8 @@ public sealed interface OffsetRequest extends GroupRequest {
      *
      * @param memberId of a KIP-848 consumer, else null
      * @param memberEpoch or -1
-     * @param requireStable answer UNSTABLE_OFFSET_COMMIT for a partition that an open transaction has committed in
+     * @param requireStable true to return UNSTABLE_OFFSET_COMMIT for a partition that has a pending offset in an open
+     *     transaction
      * @param partitions null for all that the group has
      */
     record Fetch(

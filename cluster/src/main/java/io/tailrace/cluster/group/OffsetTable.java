@@ -18,10 +18,11 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The committed offsets of all groups in one partition, and the staged offsets of open transactions.
+ * The offsets of all groups that one {@code __consumer_offsets} partition stores. Offsets that a producer has committed
+ * in a transaction that is still open are called <em>staged</em>.
  *
  * <p>Staged offsets become visible when their transaction commits. Until then, requests for stable offsets get an error
- * that clients retry. Transactions that end together apply their offsets in the order in which these were staged.
+ * that clients retry. A transaction's offsets are applied in the order in which they were staged.
  */
 public final class OffsetTable {
 
@@ -37,7 +38,8 @@ public final class OffsetTable {
     private static final int OFFSET_BYTES = 128;
 
     /**
-     * The estimated heap size of a staged offset. It is higher than that of a committed one, because it is in two maps.
+     * The estimated heap size of an offset that is pending in an open transaction. It is higher than that of a
+     * committed offset, because it is in two maps.
      */
     private static final int STAGED_OFFSET_BYTES = 3 * OFFSET_BYTES;
 
@@ -47,7 +49,10 @@ public final class OffsetTable {
     private final JournaledMap<String, JournaledMap<TopicPartition, CommittedOffset>> committed;
     private final JournaledMap<Long, JournaledMap<Staged, CommittedOffset>> staged;
 
-    /** The producers that have staged offsets, by group and partition. Holds no empty set or map. */
+    /**
+     * The ids of the producers that have a pending transactional offset, by group and partition. Holds no empty set or
+     * map.
+     */
     private final JournaledMap<String, JournaledMap<TopicPartition, Set<Long>>> stagers;
 
     OffsetTable(UndoJournal journal) {
@@ -86,7 +91,9 @@ public final class OffsetTable {
         }
     }
 
-    /** Updates {@link #stagers} after the offset was removed from {@link #staged}. */
+    /**
+     * Updates the index by group and partition, after a pending transactional offset was removed from {@link #staged}.
+     */
     private void unstaged(Staged key) {
         JournaledMap<TopicPartition, Set<Long>> ofGroup = stagers.get(key.groupId());
         if (ofGroup == null) {
@@ -125,7 +132,10 @@ public final class OffsetTable {
         return metadata.isEmpty() ? 0 : STRING_BYTES + 2L * metadata.length();
     }
 
-    /** Removes a committed offset. It also removes the partition's staged offsets, as Kafka does. */
+    /**
+     * Removes a committed offset. As in Kafka, this also removes the group's pending transactional offsets for that
+     * partition.
+     */
     private void remove(String groupId, TopicPartition partition) {
         JournaledMap<TopicPartition, CommittedOffset> offsets = committed.get(groupId);
         if (offsets != null) {
@@ -147,7 +157,10 @@ public final class OffsetTable {
         }
     }
 
-    /** Commits or drops the producer's staged offsets. Returns the groups whose offsets were committed. */
+    /**
+     * Ends a producer's transaction: commits its pending offsets, or drops them on an abort. Returns the groups whose
+     * offsets were committed.
+     */
     List<String> applyMarker(long producerId, boolean commit) {
         JournaledMap<Staged, CommittedOffset> mine = staged.remove(producerId);
         if (mine == null) {
@@ -155,7 +168,8 @@ public final class OffsetTable {
         }
         List<String> groups = new ArrayList<>();
         for (Staged key : List.copyOf(mine.keys())) {
-            CommittedOffset offset = mine.remove(key); // removing each entry lowers the heap estimate
+            // Remove each entry instead of dropping the map, because only a removal lowers the heap estimate.
+            CommittedOffset offset = mine.remove(key);
             unstaged(key);
             if (commit && offset != null) {
                 put(key.groupId(), key.partition(), offset);
@@ -180,7 +194,8 @@ public final class OffsetTable {
     }
 
     /**
-     * Returns the partitions with a matching committed or staged offset, by group. Groups and partitions are sorted.
+     * Returns, by group, the partitions whose committed or pending transactional offset matches {@code wanted}. Groups
+     * and partitions are sorted.
      */
     Map<String, Set<TopicPartition>> find(BiPredicate<TopicPartition, Uuid> wanted) {
         Map<String, Set<TopicPartition>> found = new TreeMap<>();
@@ -206,12 +221,12 @@ public final class OffsetTable {
         return found;
     }
 
-    /** Returns true if an open transaction has staged an offset here. */
+    /** Returns true if an open transaction has a pending offset for this group and partition. */
     public boolean isStaged(String groupId, TopicPartition partition) {
         return !stagers(groupId, partition).isEmpty();
     }
 
-    /** Returns true if an open transaction has staged any offset of this group. */
+    /** Returns true if an open transaction has a pending offset for this group. */
     public boolean hasStaged(String groupId) {
         return stagers.containsKey(groupId);
     }

@@ -101,7 +101,10 @@ final class ClassicGroup implements Group {
         });
     }
 
-    /** Turns this into a stable group with the members of a group of another kind. */
+    /**
+     * Turns this into a stable classic group with the given members, which come from a consumer group that is
+     * downgraded or from another cluster.
+     */
     void become(Roster roster, String type, long nowMs) {
         generation = roster.generation();
         for (Roster.Member each : roster.members()) {
@@ -121,15 +124,15 @@ final class ClassicGroup implements Group {
     }
 
     /**
-     * Like {@link #become}, for members from another cluster. Their generation and leader are unknown, because no Kafka
-     * response contains them.
+     * Turns this into a stable group with members that are imported from another cluster. Their generation and leader
+     * are unknown, because no Kafka response contains them.
      */
-    void takeOver(List<Roster.Member> strangers, String type, long nowMs) {
-        become(new Roster(0, null, strangers), type, nowMs);
+    void takeOver(List<Roster.Member> imported, String type, long nowMs) {
+        become(new Roster(0, null, imported), type, nowMs);
         leader = null;
     }
 
-    /** Returns the members in the form that other kinds of groups take over. */
+    /** Returns the members and their assignments in a protocol-neutral form, for the upgrade to a consumer group. */
     Roster roster() {
         return new Roster(
                 generation,
@@ -164,8 +167,9 @@ final class ClassicGroup implements Group {
     }
 
     /**
-     * Returns true if the members were imported from another cluster, and none has sent its generation yet. Only such a
-     * group has a protocol in generation 0.
+     * Returns true if the members were imported from another cluster, and the generation is still unknown because none
+     * of them has sent a request. Such a group is recognized by having a protocol in generation 0, which no other group
+     * has.
      */
     boolean lacksGeneration() {
         return generation == 0 && protocolName != null;
@@ -227,8 +231,8 @@ final class ClassicGroup implements Group {
     }
 
     /**
-     * Returns true if a client may be a member: its protocol type is the group's, and all members know one of its
-     * protocols.
+     * Returns true if the joining client is compatible with the group: it has the same protocol type, and offers at
+     * least one protocol that all members support.
      */
     boolean admits(JoinGroupRequestData join) {
         if (join.protocolType().isEmpty() || join.protocols().isEmpty()) {
@@ -353,8 +357,8 @@ final class ClassicGroup implements Group {
     }
 
     /**
-     * Returns true if all members have joined, including new ones that have only been given their id so far. A group
-     * without members does not wait for those.
+     * Returns true if all members have sent JoinGroup for this rebalance. That includes new members that were given an
+     * id and must join again with it (KIP-394), unless the group has no other members.
      */
     boolean everyoneJoined() {
         return members.isEmpty()

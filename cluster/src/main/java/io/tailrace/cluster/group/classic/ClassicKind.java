@@ -46,12 +46,15 @@ import org.apache.kafka.coordinator.group.generated.GroupMetadataValue;
  */
 public final class ClassicKind implements GroupKind {
 
-    /** The follow-up for the write of this generation's assignment. */
+    /**
+     * The callback value for the write of a generation's assignment. The waiting SyncGroup requests are answered when
+     * that write is durable.
+     */
     record AssignmentStored(String groupId, int generation) implements GroupFollowUp {}
 
     /**
-     * The follow-up for a migration's removal of the classic group. If that write is rejected, the classic group
-     * continues.
+     * The callback value for the write that deletes a classic group during its upgrade to the consumer protocol. If
+     * that write is rejected, the classic group continues.
      */
     record Released(String groupId) implements GroupFollowUp {}
 
@@ -70,7 +73,7 @@ public final class ClassicKind implements GroupKind {
         this.handover = new Handover(rules, groups, this, rebalances, joins);
     }
 
-    /** Returns the classic protocol's side of group migration. */
+    /** Returns the object that converts groups from and to the classic protocol, for online migration (KIP-848). */
     public Handover handover() {
         return handover;
     }
@@ -421,7 +424,10 @@ public final class ClassicKind implements GroupKind {
         });
     }
 
-    /** Returns the group if it still waits for this assignment. */
+    /**
+     * Returns the group if it is still waiting for the write of this generation's assignment, and empty if it has moved
+     * on.
+     */
     private Optional<ClassicGroup> waiting(AssignmentStored about) {
         return find(about.groupId())
                 .filter(group -> group.storingAssignment()

@@ -24,8 +24,8 @@ final class ClassicMember {
     private long joinTicket = NOT_WAITING;
     private long syncTicket = NOT_WAITING;
     /**
-     * Whether the member has not been in a generation yet. It sends no heartbeats until then, so its client may be gone
-     * unnoticed.
+     * True until the member has completed its first rebalance. It sends no heartbeats before that, so the coordinator
+     * would not notice if its client died.
      */
     private boolean fresh;
 
@@ -102,7 +102,10 @@ final class ClassicMember {
         syncTicket = ticket;
     }
 
-    /** Takes the JoinGroup request that waits for a response; negative if there is none. */
+    /**
+     * Removes and returns the id of the member's JoinGroup request that waits for a response. Returns -1 if there is
+     * none.
+     */
     long takeJoin() {
         long ticket = joinTicket;
         joinTicket = NOT_WAITING;

@@ -6,7 +6,8 @@ import java.util.List;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 
 /**
- * An assignor that a classic member knows, with the member's subscription for it. Equal if the bytes are.
+ * An assignor that a classic member knows, with the member's subscription for it. Two instances are equal if their
+ * names and metadata bytes are equal.
  *
  * @param metadata opaque to classic groups; in consumers' embedded format where the protocol type is {@code consumer}
  */

@@ -11,10 +11,16 @@ sealed interface ClassicTimer extends TimerKey {
     /** A member's session timeout. Each heartbeat restarts it. */
     record Session(String groupId, String memberId) implements ClassicTimer {}
 
-    /** How long a new member may take to join with the id that it got. */
+    /**
+     * The time within which a new member must send its second JoinGroup, with the member id from the first response
+     * (KIP-394).
+     */
     record PendingMember(String groupId, String memberId) implements ClassicTimer {}
 
-    /** The end of the first phase of a rebalance: of the wait for more members, or of the rebalance timeout. */
+    /**
+     * Ends the join phase of a rebalance. It fires after the initial rebalance delay for a group that was empty, and
+     * otherwise after the rebalance timeout.
+     */
     record Rebalance(String groupId) implements ClassicTimer {}
 
     /** When members that joined must have sent SyncGroup (KAFKA-9752). */

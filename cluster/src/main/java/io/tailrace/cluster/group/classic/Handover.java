@@ -16,8 +16,9 @@ import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The classic half of a migration: gives up a classic group with its members, and creates one from members of another
- * kind of group. The other kind decides which groups may migrate.
+ * The classic protocol's side of an online migration between group protocols (KIP-848). For an upgrade, it removes a
+ * classic group and hands over its members. For a downgrade, it creates a classic group from the members of a consumer
+ * group. The consumer protocol's side decides which groups may migrate.
  */
 public final class Handover {
 
@@ -45,7 +46,7 @@ public final class Handover {
         this.joins = joins;
     }
 
-    /** Checks a JoinGroup request without its group; NONE if it is valid. */
+    /** Validates the fields of a JoinGroup request, without looking at the group. Returns NONE if they are valid. */
     public Errors refusal(JoinGroupRequestData join) {
         return joins.refusal(join);
     }
@@ -56,8 +57,8 @@ public final class Handover {
     }
 
     /**
-     * Returns the members that would migrate; empty unless it is a classic group whose members are of protocol type
-     * {@code consumer}.
+     * Returns the members of a classic group, for its upgrade to the consumer protocol. Returns empty if the group is
+     * not classic, or if its members have a protocol type other than {@code consumer}.
      */
     public Optional<Roster> roster(Group group) {
         if (!(group instanceof ClassicGroup classic)) {
@@ -68,8 +69,8 @@ public final class Handover {
     }
 
     /**
-     * Returns true if an assignment is on its way to the log. A migration has to wait for the result, because it
-     * decides what the members own.
+     * Returns true if the classic group's assignment is being written to the log. An upgrade to the consumer protocol
+     * must wait for the result, because it determines which partitions the members own.
      */
     public boolean isStoring(Group group) {
         return group instanceof ClassicGroup classic && classic.storingAssignment();
@@ -95,10 +96,11 @@ public final class Handover {
     }
 
     /**
-     * Creates a classic group from these members, in place of a group that has just been removed from the log. It is
-     * stable, with the generation and the assignments of the roster.
+     * Creates a stable classic group from the members of a consumer group that is being downgraded, and whose records
+     * have just been deleted. The members keep their generation and assignments.
      *
-     * @param rebalance whether the members get new assignments: always, unless the members are the same as before
+     * @param rebalance true to start a rebalance at once, because members have left or had not reached their target
+     *     assignment
      */
     public void adopt(String groupId, Roster roster, boolean rebalance, Turn<GroupAnswer, GroupFollowUp> turn) {
         ClassicGroup group = new ClassicGroup(groupId, kind, groups.journal());
@@ -114,8 +116,8 @@ public final class Handover {
     }
 
     /**
-     * Copies the members of a group in another cluster. They keep their ids and partitions, so their commits are
-     * accepted and they read nothing twice.
+     * Imports the members of a group from another cluster, when its clients are switched over to this one. They keep
+     * their member ids and partitions, so their commits are accepted and they read nothing twice.
      */
     Errors takeOver(AdminRequest.TakeOver request, Turn<GroupAnswer, GroupFollowUp> turn) {
         DescribedGroup original = request.original();
@@ -150,8 +152,8 @@ public final class Handover {
     }
 
     /**
-     * Removes the copied members if a new member joins before any of them has connected. The clients were restarted,
-     * and must not wait for the old sessions to expire.
+     * Removes the members that were imported from another cluster, if a new member joins before any of them has sent a
+     * request. The clients were evidently restarted, and should not have to wait until the old sessions expire.
      */
     void dropImportedMembers(ClassicGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
         if (group.lacksGeneration() && group.state() == ClassicState.STABLE) {

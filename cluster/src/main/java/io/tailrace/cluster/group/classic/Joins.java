@@ -22,7 +22,7 @@ record Joins(GroupRules rules, Rebalances rebalances) {
     /** From this version of JoinGroup on, a static leader that returns can keep the assignment (KIP-814). */
     private static final short FIRST_WITH_SKIPPED_ASSIGNMENT = 9;
 
-    /** Checks the request without its group; NONE if it is valid. */
+    /** Validates the fields of a JoinGroup request, without looking at the group. Returns NONE if they are valid. */
     Errors refusal(JoinGroupRequestData join) {
         if (join.groupId().isEmpty()) {
             return Errors.INVALID_GROUP_ID;
@@ -126,9 +126,9 @@ record Joins(GroupRules rules, Rebalances rebalances) {
         boolean answered =
                 switch (group.state()) {
                     case COMPLETING_REBALANCE -> unchanged;
-                    // A leader that rejoins always starts a rebalance, because it knows of changes such as new
-                    // partitions. In a group imported from another cluster the leader is unknown, so any member that
-                    // rejoins does.
+                    // A JoinGroup from the group leader always starts a rebalance, because the leader rejoins when it
+                    // notices changes such as new partitions. In a group imported from another cluster the leader is
+                    // unknown, so every member is treated like the leader.
                     case STABLE -> unchanged && !leader && group.leader() != null;
                     case EMPTY, PREPARING_REBALANCE -> false;
                 };
@@ -171,8 +171,8 @@ record Joins(GroupRules rules, Rebalances rebalances) {
         boolean unnoticed =
                 group.state() == ClassicState.STABLE && group.electProtocol().equals(group.protocolName());
         if (!unnoticed) {
-            // The leader may have the old id already, and would assign partitions to it. So this starts a new
-            // rebalance.
+            // The group leader may already have received the old member id, and would assign partitions to it. So a new
+            // rebalance is needed.
             member.parkJoin(ticket);
             rebalances.rebalance(group, turn);
             return;
@@ -182,7 +182,8 @@ record Joins(GroupRules rules, Rebalances rebalances) {
         boolean skip = maySkip && group.isLeader(newId);
         JoinGroupResponseData response = Rebalances.joined(group, newId, skip).setSkipAssignment(skip);
         if (!maySkip && formerLeader != null) {
-            // The client must not think that it is the leader, so the response names the previous leader id.
+            // A client this old cannot be told to skip the assignment. If it were the leader it would compute one, so
+            // the response names the previous leader id instead.
             response.setLeader(formerLeader);
         }
         turn.reply(ticket, new KafkaResponse(response));

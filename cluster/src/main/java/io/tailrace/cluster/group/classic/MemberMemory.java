@@ -36,7 +36,8 @@ final class MemberMemory {
             bytes += MEMBER_BYTES + memberId.length();
         }
         for (ClassicMember member : group.members()) {
-            bytes += MEMBER_BYTES + 2L * member.memberId().length(); // twice, for the stored client id
+            // The id's length counts twice, because it begins with the client id, which is also stored separately.
+            bytes += MEMBER_BYTES + 2L * member.memberId().length();
             for (ClassicProtocol protocol : member.protocols()) {
                 bytes += PROTOCOL_BYTES + protocol.name().length() + protocol.metadata().length;
             }

@@ -37,7 +37,10 @@ record Rebalances(GroupRules rules) {
         }
     }
 
-    /** Continues after a migration that the log refused: with a new rebalance, unless none was running. */
+    /**
+     * Resumes a classic group after the log has rejected its upgrade to the consumer protocol. If a rebalance was
+     * running, it is restarted.
+     */
     void resume(ClassicGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
         switch (group.state()) {
             case EMPTY, STABLE -> {}
@@ -70,7 +73,7 @@ record Rebalances(GroupRules rules) {
         turn.setTimer(new ClassicTimer.Rebalance(group.groupId()), delayMs);
     }
 
-    /** Ends the first phase if all members have joined. */
+    /** Ends the join phase of the rebalance if all members have sent JoinGroup. */
     void completeIfAllJoined(ClassicGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
         boolean waitsForMore = group.initialDelay() != null && !group.members().isEmpty();
         if (group.state() == ClassicState.PREPARING_REBALANCE && group.everyoneJoined() && !waitsForMore) {
@@ -210,7 +213,8 @@ record Rebalances(GroupRules rules) {
         if (member == null) {
             return;
         }
-        // A member whose request waits cannot send heartbeats. Its timer starts again with the response.
+        // A member cannot send heartbeats while its JoinGroup or SyncGroup is waiting, so it is not removed then. Its
+        // session timer restarts with the response.
         boolean waits = member.awaitsJoin() || member.awaitsSync();
         if (!waits || member.isFresh() || member.isDisconnected()) {
             remove(group, member, turn);

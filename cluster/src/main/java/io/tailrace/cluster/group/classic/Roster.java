@@ -5,10 +5,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of a group of protocol type {@code consumer}, as they migrate from one kind of group to another.
+ * The members of a group in a protocol-neutral form, for the migration between the classic and the consumer protocol.
  *
- * @param generation of the members; the group epoch of a consumer group
- * @param protocolName of this generation; null if there is none yet
+ * @param generation the classic generation, or the group epoch of a consumer group
+ * @param protocolName the assignor chosen for this generation; null if there is none yet
  */
 public record Roster(int generation, @Nullable String protocolName, List<Member> members) {
 

@@ -4,13 +4,16 @@ package io.tailrace.cluster.group.consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers which version of the topics a group has last checked, so that most heartbeats can skip the check. Versions
- * are compared by identity. Not replicated: after a change of coordinator or a rejected write, the next heartbeat
- * checks again.
+ * Remembers the version of the cluster's topics against which a group has last checked its subscriptions, so that most
+ * heartbeats can skip that check. Versions are compared by identity. This state is not replicated: after a change of
+ * coordinator or a rejected write, the next heartbeat checks again.
  */
 final class CheckedTopics {
 
-    /** The minimum interval between pattern refreshes that topic changes cause. Same as in Kafka. */
+    /**
+     * When topics are created or deleted, regex subscriptions are resolved again, but at most once in this interval.
+     * Kafka uses the same value.
+     */
     private static final long MIN_REGEX_INTERVAL_MS = 10_000;
 
     private @Nullable Object topics;

@@ -86,7 +86,8 @@ record ClassicMembers(
             return refused(refusal == Errors.NONE ? Errors.INCONSISTENT_GROUP_PROTOCOL : refusal, join.memberId());
         }
         if (join.memberId().isEmpty() && join.groupInstanceId() == null && ClassicKind.needsKnownId(client)) {
-            // The id is not stored: a client that joins with an unknown id is a new member.
+            // The new member id need not be stored, because a consumer group treats a JoinGroup with any unknown id as
+            // a new member.
             return refused(Errors.MEMBER_ID_REQUIRED, memberId);
         }
         ConsumerMember owner = join.groupInstanceId() == null ? null : group.staticMember(join.groupInstanceId());
@@ -97,12 +98,14 @@ record ClassicMembers(
         Subscription next = former.joined(join, client, subscribed);
         boolean changed = rebalance.refresh(group.groupId(), memberId, before, next, null, turn);
         rebalance.retarget(group, turn);
-        // A classic member has applied its last assignment before it rejoins.
+        // The reported partitions can be trusted, because a classic member applies its last assignment before it
+        // rejoins.
         MemberAssignment holds =
                 rebalance.reconcile(group, memberId, new Reconciler.Report(subscribed.owned(), true), changed, turn);
         expectSync(group, memberId, turn);
         if (migration.downgrades(group, Set.of()) && !former.usesClassic() && before != null) {
-            // This member was, or has replaced, the last member that used the consumer protocol.
+            // The last member that used the consumer protocol has now rejoined with the classic one, so the group can
+            // be downgraded.
             migration.downgrade(group, Set.of(), turn);
         }
         return new JoinGroupResponseData()
@@ -120,8 +123,8 @@ record ClassicMembers(
     }
 
     /**
-     * Parses the subscription of the first offered protocol, since all have the same one. Returns empty if it is
-     * malformed.
+     * Parses the subscription of the first protocol in a JoinGroup request; the other protocols have the same topics.
+     * Returns empty if it is malformed.
      */
     private Optional<EmbeddedProtocol.Subscribed> subscription(JoinGroupRequestData join) {
         return join.protocols().isEmpty()
@@ -197,7 +200,8 @@ record ClassicMembers(
         if (!consistent) {
             return new SyncGroupResponseData().setErrorCode(Errors.INCONSISTENT_GROUP_PROTOCOL.code());
         }
-        // A member that must revoke partitions first needs the assignment that says which ones it keeps.
+        // An outdated member is normally told to rejoin. The exception is a member that must revoke partitions: it
+        // needs this assignment to learn which partitions it keeps.
         if (isBehind(group, member, turn.nowMs()) && member.assignment().state() != MemberState.UNREVOKED_PARTITIONS) {
             expectJoin(group, member, turn);
             return new SyncGroupResponseData().setErrorCode(Errors.REBALANCE_IN_PROGRESS.code());
@@ -233,8 +237,8 @@ record ClassicMembers(
     }
 
     /**
-     * Returns true if the member has to join again: there is a newer target assignment, or the next JoinGroup makes
-     * one.
+     * Returns true if a classic member must rejoin, because the group has a newer target assignment than the member, or
+     * is due to compute one.
      */
     private boolean isBehind(ConsumerGroup group, ConsumerMember member, long nowMs) {
         return rebalance.isTargetDue(group, nowMs) || member.assignment().memberEpoch() < group.targetEpoch();

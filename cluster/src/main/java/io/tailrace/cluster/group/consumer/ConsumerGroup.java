@@ -188,7 +188,10 @@ final class ConsumerGroup extends ModernGroup<ConsumerMember, NavigableSet<Parti
         return topics;
     }
 
-    /** Returns the assignor with the most votes, or the default without votes. A tie goes to the first name. */
+    /**
+     * Returns the server-side assignor that most members ask for, or the default if none asks for one. A tie goes to
+     * the alphabetically first name.
+     */
     Assignor assignor() {
         Map<String, Integer> votes = new TreeMap<>();
         for (ConsumerMember member : anyOrder()) {

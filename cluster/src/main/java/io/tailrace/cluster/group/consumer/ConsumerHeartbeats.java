@@ -221,7 +221,10 @@ record ConsumerHeartbeats(GroupTable groups, ConsumerRebalance rebalance, Migrat
                 : rebalance.replace(group, owner, request.memberId(), turn);
     }
 
-    /** Returns whether the member's own subscription changed. */
+    /**
+     * Adds the member or updates its subscription from the heartbeat. Returns true if the member's subscription has
+     * changed.
+     */
     private boolean refresh(
             ConsumerGroupHeartbeatRequestData request,
             Client client,

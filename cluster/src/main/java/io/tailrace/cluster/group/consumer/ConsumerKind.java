@@ -47,7 +47,10 @@ import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmen
  */
 public final class ConsumerKind extends ModernKind<ConsumerGroup> {
 
-    /** Marks a write to this group. If the write is rejected, the group's cached state must be dropped. */
+    /**
+     * The callback value for a write that changes this group. If the write is rejected, the group's cached state is
+     * dropped and its timers are restarted.
+     */
     record Changed(String groupId) implements GroupFollowUp {}
 
     private final TopicCounts topics;

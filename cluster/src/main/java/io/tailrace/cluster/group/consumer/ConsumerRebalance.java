@@ -70,8 +70,8 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
     }
 
     /**
-     * Returns true if the topics are unchanged and no pattern is due for a refresh, so that an unchanged heartbeat can
-     * skip {@link #refresh}.
+     * Returns true if the cluster's topics have not changed since the group last checked them, and no regex
+     * subscription is due to be resolved again. A heartbeat that changes nothing can then skip {@link #refresh}.
      */
     boolean isUpToDate(ConsumerGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
         return group.checkedTopics().has(topics.identity())
@@ -135,7 +135,10 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
         turn.followUp(new ConsumerKind.Changed(group.groupId()));
     }
 
-    /** Removes the pattern of a former subscription if no other member has it. */
+    /**
+     * Deletes the resolved topics of a regex that a member no longer subscribes to, unless another member still uses
+     * it.
+     */
     private static void dropUnused(ConsumerGroup group, Subscription former, Turn<GroupAnswer, GroupFollowUp> turn) {
         String regex = former.topicRegex();
         if (regex != null
@@ -146,8 +149,8 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
     }
 
     /**
-     * Resolves all patterns if one is new or the refresh is due. As in Kafka, the permissions of this heartbeat's
-     * principal apply to the whole group.
+     * Matches the group's regex subscriptions against the current topics, if one is new or the periodic refresh is due.
+     * As in Kafka, the permissions of this heartbeat's principal apply to the whole group.
      *
      * @return true if a pattern matches different topics than before
      */
@@ -236,8 +239,9 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
     }
 
     /**
-     * Removes members. The others get new assignments with the next group epoch, or in a rebalance if all of them are
-     * classic members.
+     * Removes members and bumps the group epoch, so that the others get new assignments. If only members of the classic
+     * protocol remain, the group is instead downgraded to a classic group and rebalanced, provided that the migration
+     * policy allows it.
      */
     void remove(ConsumerGroup group, Collection<ConsumerMember> leaving, Turn<GroupAnswer, GroupFollowUp> turn) {
         if (leaving.isEmpty()) {
@@ -298,9 +302,9 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
      * Returns the heartbeat interval that a member of the consumer protocol gets in each response (KIP-848).
      *
      * <p>Members learn of changes only in responses to heartbeats. With one fixed interval, moving a partition takes
-     * two of them. So during a rebalance the interval is half of the time since the target assignment was made. This
-     * adds at most 50% to the time that the rebalance has taken so far. Each change costs a member about a dozen extra
-     * heartbeats, and a slow rebalance soon returns to the normal interval.
+     * two of them. So during a rebalance the interval is shortened to half the age of the target assignment. Waiting
+     * for a heartbeat then adds at most 50% to the time that the rebalance has already taken. Each change costs a
+     * member about a dozen extra heartbeats, and a slow rebalance soon returns to the normal interval.
      *
      * <p>The interval is up to a quarter shorter, depending on the member id, so that members that joined together do
      * not send heartbeats together. {@link UniformAssignor} moves partitions of members with early heartbeats first.

@@ -29,7 +29,8 @@ public record ConsumerRules(
         MigrationPolicy migration) {
 
     /**
-     * Kafka's defaults, except that the assignment interval is 0. Kafka uses it to limit the load on its coordinators.
+     * Kafka's defaults, except for the minimum time between two assignments, which is 0 here. Kafka sets it to one
+     * second to limit the load on its coordinators.
      */
     public static final ConsumerRules DEFAULT = new ConsumerRules(
             new Bounded(45_000, 45_000, 60_000),

@@ -14,8 +14,8 @@ import java.util.TreeMap;
  *
  * @param memberEpoch the epoch expected in the member's next heartbeat
  * @param previousEpoch also accepted, because the last response may have been lost
- * @param assigned the partitions that the member may own, with the member epoch in which it got each (KIP-1251: an
- *     older commit is a zombie's)
+ * @param assigned the partitions that the member may own, with the member epoch in which it got each (a commit with an
+ *     older epoch comes from a former owner, KIP-1251)
  * @param revoking partitions that it has to revoke; no other member gets them before it has done so
  */
 record MemberAssignment(
@@ -34,7 +34,10 @@ record MemberAssignment(
         revoking = Collections.unmodifiableNavigableMap(new TreeMap<>(revoking));
     }
 
-    /** Returns a stable assignment for a member of a classic group that is being upgraded. */
+    /**
+     * Returns an assignment in the state STABLE, for a member of a classic group that is being upgraded to the consumer
+     * protocol.
+     */
     static MemberAssignment settled(int epoch, Set<PartitionId> partitions) {
         NavigableMap<PartitionId, Integer> assigned = new TreeMap<>();
         partitions.forEach(partition -> assigned.put(partition, epoch));

@@ -102,8 +102,9 @@ final class Migration {
     }
 
     /**
-     * Returns true if a custom assignor has yet to produce its first assignment. Only that assignment shows whether the
-     * group needs {@code UserData}.
+     * Returns true if the group uses a custom assignor that has not produced an assignment yet. Until it has, the
+     * coordinator cannot tell whether the assignor needs {@code UserData}, which would prevent an upgrade to the
+     * consumer protocol.
      */
     private static boolean mayUseUserData(Group group, Roster roster) {
         return !group.stateName().equals(ClassicState.STABLE.kafkaName())
@@ -166,9 +167,9 @@ final class Migration {
     }
 
     /**
-     * Returns the partitions of each member: its assignment, and the partitions that it says it owns if no other member
-     * has them. The latter matter in a cooperative rebalance, where a partition is between two owners and the former
-     * one may not have revoked it yet.
+     * Returns the partitions that each member of a classic group holds: its assignment, plus the partitions that it
+     * reports as owned and that no other member was assigned. The latter occur during a cooperative rebalance, when the
+     * former owner may not have revoked a partition yet.
      */
     private TreeMap<String, Set<PartitionId>> holdings(Roster roster) {
         TreeMap<String, Set<PartitionId>> holdings = new TreeMap<>();
@@ -198,11 +199,12 @@ final class Migration {
     }
 
     /**
-     * Creates a classic group from the members that stay. They get new assignments, unless no member left and all had
-     * their target assignment.
+     * Downgrades a consumer group to a classic group of the members that stay. A rebalance follows, unless no member
+     * has left and all had reached their target assignment.
      *
-     * <p>Each member keeps what it owns, and not its target as in Kafka. Otherwise, if the group is upgraded again
-     * before the members know, others would get partitions that they still read.
+     * <p>Each member keeps the partitions that it currently owns, whereas Kafka gives it its target assignment. With
+     * Kafka's rule, if the group were upgraded again before the members had rejoined, a partition could be assigned to
+     * one member while another still reads it.
      */
     void downgrade(ConsumerGroup group, Set<String> leaving, Turn<GroupAnswer, GroupFollowUp> turn) {
         boolean rebalance = !leaving.isEmpty()

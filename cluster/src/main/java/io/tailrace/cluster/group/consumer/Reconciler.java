@@ -23,11 +23,12 @@ import org.jspecify.annotations.Nullable;
  * epoch is always about partitions of its own.
  *
  * <p><b>A report of fewer partitions than assigned</b> is trusted only if the member has received the revocation, and
- * reports all the rest. The Java consumer takes an assignment over in steps: it waits for the names of topics that it
- * does not know, and for its application. In that time it may report that it owns nothing, as an acknowledgement of the
- * part that it could take over or because its last heartbeat failed, and still take over the whole assignment a moment
- * later, while the response that reassigns some of it is in flight. Kafka believes such a report at once, and then two
- * members read the same partitions for a while. A member that joins is believed: it has given up everything.
+ * reports all the partitions that it keeps. The reason is that the Java consumer applies an assignment in steps: it
+ * waits for the names of unknown topics, and for its application. Meanwhile it may report that it owns nothing, either
+ * to acknowledge the part that it could apply or because its last heartbeat failed. A moment later it may still apply
+ * the whole assignment, while the response that reassigns some of it is in flight. Kafka trusts such a report at once,
+ * and two members then read the same partitions for a while. The report of a joining member is always trusted, because
+ * it has given up all partitions.
  */
 final class Reconciler {
 
@@ -61,7 +62,10 @@ final class Reconciler {
             return !joins || owns(any);
         }
 
-        /** Returns true if the member has revoked these, and owns the rest of its assignment. */
+        /**
+         * Returns true if the member reports that it has revoked all of {@code revoking}, and that it owns all of
+         * {@code kept}.
+         */
         private boolean confirms(Set<PartitionId> revoking, Stream<PartitionId> kept) {
             return owned != null && !owns(revoking) && (joins || kept.allMatch(owned::contains));
         }

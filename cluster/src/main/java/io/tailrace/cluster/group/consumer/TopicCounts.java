@@ -34,8 +34,8 @@ public final class TopicCounts {
     }
 
     /**
-     * Returns a token that stays the same object until a topic is created, deleted or expanded. Changes of leaders and
-     * replicas do not affect it.
+     * Returns an object whose identity changes whenever a topic is created, deleted or gets more partitions. Changes of
+     * leaders and replicas do not affect it.
      */
     public Object identity() {
         return image.get().topicNames();
@@ -73,7 +73,10 @@ public final class TopicCounts {
         return hash;
     }
 
-    /** Returns the finaliser of SplitMix64 (Steele, Lea, Flood 2014), started one step on so that 0 does not stay 0. */
+    /**
+     * Mixes the bits of a hash with the finalizer of SplitMix64 (Steele, Lea, Flood 2014). A constant is added first,
+     * so that 0 does not map to 0.
+     */
     private static long mix(long value) {
         long z = value + 0x9E3779B97F4A7C15L;
         z = (z ^ (z >>> 30)) * 0xBF58476D1CE4E5B9L;
@@ -81,7 +84,10 @@ public final class TopicCounts {
         return z ^ (z >>> 31);
     }
 
-    /** Uses the given topic id, or looks it up by name if the commit has none. */
+    /**
+     * Identifies the partition of an offset commit by topic id. If the commit has no topic id, looks the topic up by
+     * name, and returns empty if it does not exist.
+     */
     Optional<PartitionId> partition(TopicPartition partition, Uuid topicId) {
         if (!topicId.equals(Uuid.ZERO_UUID)) {
             return Optional.of(new PartitionId(topicId, partition.partition()));

@@ -149,7 +149,10 @@ final class UniformAssignor implements Assignor {
         }
     }
 
-    /** Moves this topic's partitions from the most to the least loaded subscribers; whether any moved. */
+    /**
+     * Moves this topic's partitions from the most loaded to the least loaded subscribers, until their loads differ by
+     * less than two. Returns true if any partition moved.
+     */
     private static boolean level(
             List<Candidate> subscribers, Uuid topic, Map<String, NavigableSet<PartitionId>> assignment) {
         boolean any = false;

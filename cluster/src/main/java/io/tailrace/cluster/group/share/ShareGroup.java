@@ -21,20 +21,27 @@ import org.apache.kafka.common.protocol.Errors;
 /** The replicated state of one share group. Share groups commit no offsets. */
 final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId>> {
 
-    /** The start of 2020, in seconds since 1970. */
+    /**
+     * The start of 2020, in seconds since 1970. State epochs are derived from the seconds since then, so that they fit
+     * into an int.
+     */
     private static final long STATE_EPOCH_ORIGIN_S = 1_577_836_800L;
 
-    /** The time that a node has to initialize the state of new partitions. */
+    /**
+     * The time that the request handler has to initialize the state of new partitions at the share coordinator. After
+     * that, another heartbeat starts the initialization again.
+     */
     private static final long PREPARATION_MS = 30_000;
 
     private final JournaledCell<SharedTopics> topics;
 
     /**
-     * The monotonic time until which a running initialization of partition state blocks another one. Not replicated.
+     * The monotonic time until which an initialization of share-partition state counts as running, so that no second
+     * one is started. Not replicated.
      */
     private long preparingUntilMs;
 
-    /** The last state epoch handed out. Not replicated. */
+    /** The last state epoch with which share-partitions of this group were initialized. Not replicated. */
     private int stateEpoch;
 
     ShareGroup(String groupId, ShareKind kind, UndoJournal journal) {
@@ -48,8 +55,8 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
         topics.set(next);
     }
 
-    void setSubscription(ShareMember said) {
-        put(memberOrUnknown(said.memberId()).subscribed(said));
+    void setSubscription(ShareMember stored) {
+        put(memberOrUnknown(stored.memberId()).subscribed(stored));
     }
 
     void setAssignment(String memberId, int memberEpoch, int formerEpoch, NavigableSet<PartitionId> partitions) {
@@ -65,7 +72,10 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
         return known == null ? ShareMember.unknown(memberId) : known;
     }
 
-    /** Returns true if the caller should prepare the partitions, and false if a preparation is already running. */
+    /**
+     * Returns true if the caller should initialize the state of the group's new partitions at the share coordinator.
+     * Returns false if such an initialization is already running.
+     */
     boolean beginPreparation(long steadyMs) {
         if (steadyMs < preparingUntilMs) {
             return false;
@@ -75,8 +85,8 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
     }
 
     /**
-     * Returns the epoch for initializing a partition's state. A later one is always greater, even within one second or
-     * after the group was deleted.
+     * Returns a new state epoch for initializing a share-partition. It is derived from the clock, so that it exceeds
+     * the epochs of a deleted group with the same id. Each call returns a higher value, even within one second.
      */
     int nextStateEpoch(long nowMs) {
         stateEpoch = (int) Math.max(stateEpoch + 1, nowMs / 1_000 - STATE_EPOCH_ORIGIN_S);

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>Add or update the member (record 10).
- *   <li>Mark new partitions for preparation (record 15).
+ *   <li>Mark new partitions as needing initial state at the share coordinator (record 15).
  *   <li>Bump the group epoch if members, subscriptions or partitions changed (record 11).
  *   <li>Compute a new target assignment if the group epoch is ahead of it (records 13, 12).
  *   <li>Give the member its assignment (record 14).
@@ -170,7 +170,10 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
         return topics.name(topicId).orElse("");
     }
 
-    /** Ends a preparation, and makes the partitions that succeeded assignable. */
+    /**
+     * Handles the report that the share coordinator has initialized the state of these partitions. They can now be
+     * assigned to members.
+     */
     Errors prepared(ShareRequest.Prepared done, Turn<GroupAnswer, GroupFollowUp> turn) {
         ShareGroup group = groups.find(done.groupId(), ShareGroup.class).orElse(null);
         if (group == null) {

@@ -11,13 +11,17 @@ import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** The requests about share groups that Kafka's protocol has no message for, and the answers that are more than a response. */
+/**
+ * The internal requests about share groups that have no equivalent in Kafka's protocol, and the answers that carry more
+ * than a Kafka response.
+ */
 public sealed interface ShareRequest extends GroupRequest {
 
     /**
      * The answer to a ShareGroupHeartbeat.
      *
-     * @param toPrepare partitions that the handler must initialize and then report with {@link Prepared}; they are not assigned before
+     * @param toPrepare the partitions whose state the request handler must initialize at the share coordinator, and
+     *     then report with {@link Prepared}. They are not assigned until then
      */
     record HeartbeatAnswer(ShareGroupHeartbeatResponseData response, Preparation toPrepare) implements GroupAnswer {}
 
@@ -60,7 +64,10 @@ public sealed interface ShareRequest extends GroupRequest {
     }
 
     /**
-     * @param stateEpoch the epoch for initializing the partitions; valid only without an error
+     * The answer to the first step of AlterShareGroupOffsets.
+     *
+     * @param stateEpoch the state epoch with which the handler must initialize the share-partitions; valid only without
+     *     an error
      */
     record Reset(Errors error, @Nullable String message, int stateEpoch) implements GroupAnswer {}
 

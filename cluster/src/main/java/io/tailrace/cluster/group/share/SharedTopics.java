@@ -10,8 +10,10 @@ import java.util.TreeSet;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The partitions for which a share group has state. Only prepared partitions are assigned. The share coordinator may or
- * may not know the others yet. Immutable.
+ * The partitions for which a share group has state at the share coordinator. Immutable.
+ *
+ * @param preparing the partitions whose initialization was requested, but is not confirmed yet
+ * @param prepared the initialized partitions; only these are assigned to members
  */
 record SharedTopics(NavigableSet<PartitionId> preparing, NavigableSet<PartitionId> prepared) {
 

@@ -34,7 +34,7 @@ record EndpointMap(TopicCounts topics) {
         }
         List<EndpointToPartitions> all = new ArrayList<>();
         for (StreamsMember member : group.members()) {
-            Endpoint endpoint = member.traits().endpoint();
+            Endpoint endpoint = member.metadata().endpoint();
             if (endpoint != null) {
                 NavigableMap<TaskId, TaskRole> tasks = member.assignment().roles();
                 NavigableMap<String, List<Integer>> active = new TreeMap<>();

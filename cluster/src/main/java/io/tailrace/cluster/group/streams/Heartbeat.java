@@ -33,7 +33,10 @@ record Heartbeat(
         return new Heartbeat(request, client, StreamsTopologies.read(request.topology()), isValid ? owned : null);
     }
 
-    /** Returns false if the list is missing or repeats a task. */
+    /**
+     * Adds the tasks of one list of a heartbeat to {@code into}, with the given role. Returns false if the list is
+     * missing, or names a task that was already added.
+     */
     private static boolean add(@Nullable List<TaskIds> lists, TaskRole role, Map<TaskId, TaskRole> into) {
         return lists != null
                 && lists.stream().allMatch(list -> list.partitions().stream()
@@ -67,7 +70,10 @@ record Heartbeat(
         return memberEpoch() == JOIN_GROUP_MEMBER_EPOCH;
     }
 
-    /** Returns the reported task offsets, or null. A member sends both lists when it joins, and later only a list that has changed. */
+    /**
+     * Returns the changelog offsets that the member reports for its tasks, or null if it reports none. A member sends
+     * both positions and end offsets when it joins, and later only the list that has changed.
+     */
     @Nullable
     TaskOffsets offsets() {
         return request.taskOffsets() == null && request.taskEndOffsets() == null

@@ -39,22 +39,22 @@ final class StreamsDescriptions {
     }
 
     private static Member member(StreamsMember member, Map<TaskId, TaskRole> target) {
-        MemberMetadata traits = member.traits();
-        MemberMetadata.Endpoint endpoint = traits.endpoint();
+        MemberMetadata metadata = member.metadata();
+        MemberMetadata.Endpoint endpoint = metadata.endpoint();
         return new Member()
                 .setMemberId(member.memberId())
                 .setMemberEpoch(member.memberEpoch())
-                .setInstanceId(traits.instanceId())
-                .setRackId(traits.rackId())
-                .setClientId(traits.clientId())
-                .setClientHost(traits.clientHost())
-                .setTopologyEpoch(traits.topologyEpoch())
-                .setProcessId(traits.processId())
+                .setInstanceId(metadata.instanceId())
+                .setRackId(metadata.rackId())
+                .setClientId(metadata.clientId())
+                .setClientHost(metadata.clientHost())
+                .setTopologyEpoch(metadata.topologyEpoch())
+                .setProcessId(metadata.processId())
                 .setUserEndpoint(
                         endpoint == null
                                 ? null
                                 : new Endpoint().setHost(endpoint.host()).setPort(endpoint.port()))
-                .setClientTags(traits.tags().entrySet().stream()
+                .setClientTags(metadata.tags().entrySet().stream()
                         .map(tag -> new KeyValue().setKey(tag.getKey()).setValue(tag.getValue()))
                         .toList())
                 .setAssignment(assignment(member.assignment().roles()))

@@ -48,9 +48,9 @@ final class StreamsGroup extends ModernGroup<StreamsMember, NavigableMap<TaskId,
         soft.forgetTopology();
     }
 
-    void setTraits(String memberId, MemberMetadata traits) {
+    void setMetadata(String memberId, MemberMetadata metadata) {
         StreamsMember before = member(memberId);
-        put(new StreamsMember(memberId, traits, before == null ? TaskAssignment.NOTHING : before.assignment()));
+        put(new StreamsMember(memberId, metadata, before == null ? TaskAssignment.NOTHING : before.assignment()));
         soft.forgetEndpoints();
     }
 
@@ -59,7 +59,7 @@ final class StreamsGroup extends ModernGroup<StreamsMember, NavigableMap<TaskId,
         if (before != null) {
             release(before);
         }
-        put(new StreamsMember(memberId, before == null ? MemberMetadata.NONE : before.traits(), assignment));
+        put(new StreamsMember(memberId, before == null ? MemberMetadata.NONE : before.metadata(), assignment));
         assignment.held().forEach((task, role) -> {
             Map<String, TaskRole> having = new TreeMap<>(holders(task));
             having.put(memberId, role);
@@ -120,8 +120,8 @@ final class StreamsGroup extends ModernGroup<StreamsMember, NavigableMap<TaskId,
     }
 
     /**
-     * Returns true if a member could have a task in this role now: no other member runs it, and no other member of its
-     * process has it.
+     * Returns true if the member can be given the task in this role now. No other member of the same process may have
+     * the task in any role, and an active task must not be active on any other member.
      */
     boolean isFree(TaskId task, TaskRole role, StreamsMember member) {
         return holders(task).entrySet().stream().allMatch(holder -> {
@@ -129,7 +129,9 @@ final class StreamsGroup extends ModernGroup<StreamsMember, NavigableMap<TaskId,
             return other == null
                     || other.memberId().equals(member.memberId())
                     || !((role == TaskRole.ACTIVE && holder.getValue() == TaskRole.ACTIVE)
-                            || other.traits().processId().equals(member.traits().processId()));
+                            || other.metadata()
+                                    .processId()
+                                    .equals(member.metadata().processId()));
         });
     }
 

@@ -70,8 +70,8 @@ final class StreamsHeartbeats {
     }
 
     /**
-     * Returns true if the response must carry the assignment: it changed, or the member's epoch or tasks show a missed
-     * response.
+     * Returns true if the response must carry the member's assignment. That is the case if the member joins, if the
+     * assignment has changed, or if the reported epoch or tasks show that the member has missed a response.
      */
     private static boolean needsAssignment(Heartbeat beat, TaskAssignment held, TaskAssignment holds) {
         NavigableMap<TaskId, TaskRole> roles = holds.roles();
@@ -129,11 +129,11 @@ final class StreamsHeartbeats {
     private List<StreamsStatus> statuses(StreamsGroup group, StreamsMember member, TopicPlan plan, long nowMs) {
         List<StreamsStatus> statuses = new ArrayList<>();
         if (group.topology()
-                .filter(topology -> member.traits().topologyEpoch() < topology.epoch())
+                .filter(topology -> member.metadata().topologyEpoch() < topology.epoch())
                 .isPresent()) {
             statuses.add(new StreamsStatus(
                     StreamsStatus.Code.STALE_TOPOLOGY,
-                    "The member's topology epoch " + member.traits().topologyEpoch()
+                    "The member's topology epoch " + member.metadata().topologyEpoch()
                             + " is behind the topology epoch of the group."));
         }
         if (plan.problem() != null) {

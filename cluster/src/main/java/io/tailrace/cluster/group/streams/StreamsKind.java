@@ -47,7 +47,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StreamsKind extends ModernKind<StreamsGroup> {
 
-    /** Marks a write to this group. If the write is rejected, the group's cached state must be dropped. */
+    /**
+     * The callback value for a write that changes this group. If the write is rejected, the group's cached state is
+     * dropped and its timers are restarted.
+     */
     record Changed(String groupId) implements GroupFollowUp {}
 
     private final StreamsRebalance rebalance;
@@ -93,14 +96,17 @@ public final class StreamsKind extends ModernKind<StreamsGroup> {
     private AdminRequest.Done disconnected(MemberDisconnected gone, Turn<GroupAnswer, GroupFollowUp> turn) {
         find(gone.groupId()).ifPresent(group -> {
             StreamsMember member = group.member(gone.memberId());
-            if (member != null && member.traits().instanceId() == null) {
+            if (member != null && member.metadata().instanceId() == null) {
                 rebalance.expectWithin(group, member, gone.graceMs(), turn);
             }
         });
         return new AdminRequest.Done(Errors.NONE, null);
     }
 
-    /** Stores the description in memory only. The next coordinator requests it again. */
+    /**
+     * Stores the topology description that a member has sent (KIP-1331). It is kept in memory only, so a new
+     * coordinator requests it again.
+     */
     private StreamsGroupTopologyDescriptionUpdateResponseData updateDescription(
             StreamsGroupTopologyDescriptionUpdateRequestData report) {
         StreamsGroup group = find(report.groupId()).orElse(null);
@@ -171,7 +177,7 @@ public final class StreamsKind extends ModernKind<StreamsGroup> {
             case StreamsGroupTargetAssignmentMetadataValue value ->
                 group.setTargetEpoch(value.assignmentEpoch(), value.assignmentTimestamp());
             case StreamsGroupMemberMetadataValue value ->
-                group.setTraits(((StreamsGroupMemberMetadataKey) recordKey).memberId(), StreamsRecords.read(value));
+                group.setMetadata(((StreamsGroupMemberMetadataKey) recordKey).memberId(), StreamsRecords.read(value));
             case StreamsGroupTargetAssignmentMemberValue value ->
                 group.setTarget(
                         ((StreamsGroupTargetAssignmentMemberKey) recordKey).memberId(), StreamsRecords.read(value));

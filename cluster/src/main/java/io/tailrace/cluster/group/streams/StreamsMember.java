@@ -6,7 +6,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** One member of a streams group: a thread of an instance of the application. */
-record StreamsMember(String memberId, MemberMetadata traits, TaskAssignment assignment) implements ModernGroup.Member {
+record StreamsMember(String memberId, MemberMetadata metadata, TaskAssignment assignment)
+        implements ModernGroup.Member {
 
     @Override
     public int memberEpoch() {
@@ -30,7 +31,7 @@ record StreamsMember(String memberId, MemberMetadata traits, TaskAssignment assi
 
     @Override
     public @Nullable String instanceId() {
-        return traits.instanceId();
+        return metadata.instanceId();
     }
 
     @Override
@@ -39,6 +40,6 @@ record StreamsMember(String memberId, MemberMetadata traits, TaskAssignment assi
     }
 
     StreamsMember with(TaskAssignment next) {
-        return new StreamsMember(memberId, traits, next);
+        return new StreamsMember(memberId, metadata, next);
     }
 }

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
 record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topics) {
 
     /**
-     * The epoch of a new group. Members have epoch 1 until the first assignment, so that assignment needs a greater
-     * one.
+     * The first group epoch of a new group. It is 2 because members are given epoch 1 while they wait for the first
+     * assignment, whose epoch must be higher.
      */
     private static final int FIRST_EPOCH = 2;
 
@@ -81,7 +81,7 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
         NavigableMap<TaskId, TaskRole> target = group.target(owner.memberId());
         StreamsRecords.memberGone(groupId, owner.memberId()).forEach(turn::persist);
         StreamsTimer.cancelAll(groupId, owner.memberId(), turn);
-        turn.persist(StreamsRecords.member(groupId, memberId, owner.traits()));
+        turn.persist(StreamsRecords.member(groupId, memberId, owner.metadata()));
         turn.persist(StreamsRecords.target(groupId, memberId, target));
         turn.persist(
                 StreamsRecords.assignment(groupId, memberId, owner.assignment().taken()));
@@ -96,7 +96,7 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
      */
     StreamsGroup refresh(Heartbeat beat, @Nullable StreamsMember before, Turn<GroupAnswer, GroupFollowUp> turn) {
         String groupId = beat.groupId();
-        MemberMetadata former = before == null ? MemberMetadata.NONE : before.traits();
+        MemberMetadata former = before == null ? MemberMetadata.NONE : before.metadata();
         MemberMetadata next = former.updated(beat);
         boolean changed = before == null || !next.equals(former);
         if (changed) {
@@ -123,8 +123,8 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
     }
 
     /**
-     * Returns true if the reported topology replaces the group's. The checks also admit an older topology, which does
-     * not replace it while the group has other members.
+     * Returns true if the topology that a member reports should replace the group's. A member with an older topology
+     * epoch may join, but its topology is adopted only if it is the only member.
      */
     private static boolean replacesTopology(Topology reported, StreamsGroup group) {
         return group.topology()
@@ -145,7 +145,10 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
         }
     }
 
-    /** Returns the current metadata hash, topology epoch and settings, under the current group epoch. */
+    /**
+     * Returns the group's metadata as it should be now: the current topics hash, topology epoch and settings, with the
+     * unchanged group epoch. If it differs from the stored metadata, the epoch must be bumped.
+     */
     private GroupEpoch current(StreamsGroup group) {
         Topology topology = group.topology().orElse(NO_TOPOLOGY);
         Planned planned = planned(group);
@@ -159,9 +162,10 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
     }
 
     /**
-     * Returns when the group may have its next target assignment: after the assignment interval, or after the initial
-     * delay if the group was empty since the last one. An assignment with a time in the future was made by a node whose
-     * clock is fast, and does not count.
+     * Returns the earliest time at which the next target assignment may be computed. That is the end of the initial
+     * rebalance delay if the group has been empty since the last assignment, and otherwise the end of the assignment
+     * interval. If the last assignment's time is in the future, a previous coordinator had a fast clock, and the
+     * interval is not applied.
      */
     private long dueMs(StreamsGroup group, long nowMs) {
         long firstMs = group.soft().firstAssignmentMs();
@@ -205,13 +209,13 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
         turn.followUp(new StreamsKind.Changed(group.groupId()));
     }
 
-    /** Returns the members that have the group's topology. */
+    /** Returns the members that can be assigned tasks: those that run the group's current topology epoch. */
     private static List<TaskAssignor.Candidate> candidates(StreamsGroup group) {
         int topologyEpoch = group.topology().orElse(NO_TOPOLOGY).epoch();
         return group.members().stream()
-                .filter(member -> member.traits().topologyEpoch() == topologyEpoch)
+                .filter(member -> member.metadata().topologyEpoch() == topologyEpoch)
                 .map(member -> new TaskAssignor.Candidate(
-                        member.memberId(), member.traits().processId(), group.target(member.memberId())))
+                        member.memberId(), member.metadata().processId(), group.target(member.memberId())))
                 .toList();
     }
 
@@ -286,7 +290,7 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
 
     private static void awaitRevocation(
             StreamsGroup group, StreamsMember member, Turn<GroupAnswer, GroupFollowUp> turn) {
-        int timeoutMs = member.traits().rebalanceTimeoutMs();
+        int timeoutMs = member.metadata().rebalanceTimeoutMs();
         turn.setTimer(
                 new StreamsTimer.Revocation(group.groupId(), member.memberId()),
                 (timeoutMs < 0 ? DEFAULT_REBALANCE_TIMEOUT_MS : timeoutMs));

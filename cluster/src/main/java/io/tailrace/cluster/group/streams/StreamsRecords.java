@@ -86,25 +86,25 @@ final class StreamsRecords {
                 CoordinatorRecord.tombstone(new StreamsGroupMetadataKey().setGroupId(groupId)));
     }
 
-    static CoordinatorRecord member(String groupId, String memberId, MemberMetadata traits) {
-        Endpoint endpoint = traits.endpoint();
+    static CoordinatorRecord member(String groupId, String memberId, MemberMetadata metadata) {
+        Endpoint endpoint = metadata.endpoint();
         return CoordinatorRecord.of(
                 new StreamsGroupMemberMetadataKey().setGroupId(groupId).setMemberId(memberId),
                 new StreamsGroupMemberMetadataValue()
-                        .setInstanceId(traits.instanceId())
-                        .setRackId(traits.rackId())
-                        .setClientId(traits.clientId())
-                        .setClientHost(traits.clientHost())
-                        .setRebalanceTimeoutMs(traits.rebalanceTimeoutMs())
-                        .setTopologyEpoch(traits.topologyEpoch())
-                        .setProcessId(traits.processId())
+                        .setInstanceId(metadata.instanceId())
+                        .setRackId(metadata.rackId())
+                        .setClientId(metadata.clientId())
+                        .setClientHost(metadata.clientHost())
+                        .setRebalanceTimeoutMs(metadata.rebalanceTimeoutMs())
+                        .setTopologyEpoch(metadata.topologyEpoch())
+                        .setProcessId(metadata.processId())
                         .setUserEndpoint(
                                 endpoint == null
                                         ? null
                                         : new StreamsGroupMemberMetadataValue.Endpoint()
                                                 .setHost(endpoint.host())
                                                 .setPort(endpoint.port()))
-                        .setClientTags(traits.tags().entrySet().stream()
+                        .setClientTags(metadata.tags().entrySet().stream()
                                 .map(tag -> new StreamsGroupMemberMetadataValue.KeyValue()
                                         .setKey(tag.getKey())
                                         .setValue(tag.getValue()))
@@ -232,7 +232,10 @@ final class StreamsRecords {
                 epoch, value.previousMemberEpoch(), TaskAssignment.State.of(value.state()), assigned, revoking);
     }
 
-    /** Falls back to the member epoch for records without assignment epochs. */
+    /**
+     * Reads a member's tasks of one role from a log record, with the epoch in which the member got each. If the record
+     * has no such epochs, the member epoch is used.
+     */
     private static void grants(
             List<StreamsGroupCurrentMemberAssignmentValue.TaskIds> lists,
             TaskRole role,

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 final class StreamsSoftState {
 
     /**
-     * The endpoints for interactive queries. The epoch is a hash of the content, so every coordinator returns the same
-     * one.
+     * The application's endpoints for interactive queries, with the partitions that each hosts. The epoch is a hash of
+     * that content, so it stays the same when the coordinator changes.
      */
     record Endpoints(int epoch, List<EndpointToPartitions> all) {}
 
@@ -33,7 +33,10 @@ final class StreamsSoftState {
     /** The resolved topology, with a hash that changes when its topics change. */
     record Planned(TopicPlan plan, long topicsHash) {}
 
-    /** Returns the cached plan if it was computed for these topics, otherwise null. */
+    /**
+     * Returns the cached result of resolving the topology against the cluster's topics, or null if the topics have
+     * changed since.
+     */
     @Nullable
     Planned plannedFor(Object topics) {
         return planTopics == topics ? planned : null;
@@ -80,12 +83,15 @@ final class StreamsSoftState {
         return true;
     }
 
-    /** Returns the reported offsets by member id. */
+    /** Returns, by member id, the changelog offsets that each member has reported for its tasks. */
     Map<String, TaskOffsets> offsets() {
         return Collections.unmodifiableMap(offsets);
     }
 
-    /** Merges a report with the previous one, because a member may send only positions or only end offsets. */
+    /**
+     * Stores the changelog offsets that a member reports. They are merged with its previous report, because a member
+     * may send only positions or only end offsets.
+     */
     void noteOffsets(String memberId, TaskOffsets reported) {
         offsets.put(memberId, reported.after(offsets.get(memberId)));
     }

@@ -72,7 +72,10 @@ record TaskAssignment(
         return roles;
     }
 
-    /** Returns the assigned tasks and those being revoked. A task that is in both has the stronger role. */
+    /**
+     * Returns the assigned tasks and those being revoked. A task that is in both gets the more active of its two roles,
+     * in the order active, standby, warm-up.
+     */
     Map<TaskId, TaskRole> held() {
         NavigableMap<TaskId, TaskRole> held = roles();
         revoking.forEach((task, grant) ->

@@ -96,7 +96,8 @@ final class TaskAssignor {
                 open.add(task);
             }
         }
-        // Place tasks with existing state first, before other tasks fill the members that have that state.
+        // First place the tasks whose state some process already has on disk. Otherwise other tasks could use up the
+        // capacity of that process's members.
         List<TaskId> rest = new ArrayList<>();
         for (TaskId task : open) {
             Candidate next = leastLoaded(keepersOf(task), more > 0 ? least + 1 : least);
@@ -109,7 +110,8 @@ final class TaskAssignor {
         }
         rest.sort(Comparator.naturalOrder());
         for (TaskId task : rest) {
-            // Only as many members as the division's remainder may exceed the minimum share, by one task each.
+            // Every member gets {@code least} tasks. The {@code more} tasks that remain go to different members, one
+            // each.
             Candidate next = leastLoaded(members, more > 0 ? least + 1 : least);
             if (next == null) {
                 throw new IllegalStateException("there are more tasks than room for them");

@@ -2,7 +2,8 @@
 package io.tailrace.cluster.group.streams;
 
 /**
- * A task of a Kafka Streams application: one partition of all topics that a subtopology reads, and the state made of them.
+ * A task of a Kafka Streams application: one partition of all topics that a subtopology reads, and the state that is
+ * built from them.
  *
  * @param subtopology by the id that the application gave it
  */

@@ -6,14 +6,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state on the disk of a member's process. Each value is the sum of a task's changelog offsets.
+ * The progress of the task state on the disk of a member's process. Each value is the sum of a task's changelog
+ * offsets.
  *
- * @param positions the restored offsets; negative for an active task
+ * @param positions the offsets up to which the state is restored; negative for an active task
  * @param ends the end offsets of the changelogs, as far as the member knows them
  */
 record TaskOffsets(Map<TaskId, Long> positions, Map<TaskId, Long> ends) {
 
-    /** The value that Kafka Streams reports when it does not know the sum. */
+    /** The value that Kafka Streams reports when it does not know the sum of a task's changelog offsets. */
     private static final long UNKNOWN = Long.MAX_VALUE;
 
     TaskOffsets {
@@ -27,7 +28,10 @@ record TaskOffsets(Map<TaskId, Long> positions, Map<TaskId, Long> ends) {
         return Map.copyOf(known);
     }
 
-    /** Returns these offsets, with an empty map replaced by that of the previous report. */
+    /**
+     * Returns this report merged with the member's previous one. If this report has no positions or no end offsets, the
+     * previous ones are kept.
+     */
     TaskOffsets after(@Nullable TaskOffsets before) {
         return before == null
                 ? this

@@ -43,8 +43,9 @@ final class TaskReconciler {
     record Report(@Nullable Map<TaskId, TaskRole> owned, boolean joins) {
 
         /**
-         * Returns true if the member has revoked these tasks, and has the rest of its assignment. A member that does
-         * not report a task that it keeps has not taken it over yet, and may still take over more.
+         * Returns true if the member reports that it has revoked the tasks that it must revoke, and that it owns all
+         * tasks that it keeps. If a kept task is missing from the report, the member is still applying an earlier
+         * assignment, and may yet start the revoked tasks.
          */
         private boolean confirms(TaskAssignment now) {
             return joins
@@ -57,7 +58,9 @@ final class TaskReconciler {
 
     private TaskReconciler() {}
 
-    /** Returns the next step; the same object if there is nothing to do yet. */
+    /**
+     * Returns the member's next assignment on the way to its target, or {@code now} itself if it cannot advance yet.
+     */
     static TaskAssignment step(TaskAssignment now, Goal goal, Report report) {
         return switch (now.state()) {
             case STABLE -> now.memberEpoch() == goal.epoch() ? now : advance(now, goal, report);

@@ -191,7 +191,8 @@ record TopicPlan(
                         .repartitionSources()
                         .forEach(topic ->
                                 internal.put(topic.name(), counted(topic, counts.getOrDefault(topic.name(), 0))));
-                // A source topic may serve as the changelog of the table that is made of it.
+                // Kafka Streams can reuse a table's source topic as its changelog. Such a changelog is not an internal
+                // topic.
                 subtopology.changelogs().stream()
                         .filter(topic -> !subtopology.sourceTopics().contains(topic.name()))
                         .forEach(topic -> internal.put(topic.name(), counted(topic, count)));

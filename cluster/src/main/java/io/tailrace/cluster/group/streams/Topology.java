@@ -20,14 +20,14 @@ public record Topology(int epoch, List<Subtopology> subtopologies) {
     }
 
     /**
-     * A part that shares no state with the others, and is divided into tasks.
+     * A subtopology: a part of the topology that shares no state with the other parts, and is divided into tasks.
      *
-     * @param sourceTopics topics of the user's that it reads
-     * @param sourcePatterns patterns of such topics
-     * @param changelogs topics that keep its state
-     * @param repartitionSinks internal topics that it writes for other parts
-     * @param repartitionSources internal topics that it reads
-     * @param copartitioned topics of which each task reads the same partition
+     * @param sourceTopics the user's topics that it reads
+     * @param sourcePatterns regular expressions for further source topics
+     * @param changelogs the topics that back up its state stores
+     * @param repartitionSinks the internal topics that it writes for other subtopologies
+     * @param repartitionSources the internal topics that it reads
+     * @param copartitioned the groups of topics of which each task reads the same partition
      */
     public record Subtopology(
             String id,

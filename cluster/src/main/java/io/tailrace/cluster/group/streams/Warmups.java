@@ -83,8 +83,8 @@ final class Warmups {
     }
 
     /**
-     * Keeps the task on its owner. Removes its other replicas in that process, because a process may have a task only
-     * once.
+     * Changes the assignment so that the task stays active on its current owner. The task's other replicas in the
+     * owner's process are removed, because a process may have a task only once.
      */
     private void stay(
             NavigableMap<String, NavigableMap<TaskId, TaskRole>> assignment,
@@ -111,7 +111,10 @@ final class Warmups {
                 .anyMatch(task -> task.getValue() == TaskRole.WARMUP && isReady(member, task.getKey())));
     }
 
-    /** Returns true if the state in the member's process is within the acceptable lag. */
+    /**
+     * Returns true if the copy of the task's state in the member's process lags behind the changelog by no more than
+     * the acceptable recovery lag.
+     */
     private boolean isReady(Candidate member, TaskId task) {
         long position = 0;
         long end = -1;
