@@ -59,8 +59,8 @@ class NewLeaderTest {
 
         node.vertx().runOnContext(any -> {
             LeaderFetcher fetcher = new LeaderFetcher(node.vertx(), ports, 2, new CopyPace(1, 1, 0, 0));
-            fetcher.nudge();
-            fetcher.nudge();
+            fetcher.wakeUp();
+            fetcher.wakeUp();
         });
 
         assertThat(TestNode.await(firstFetch.future()).maxWaitMs()).isEqualTo(1);

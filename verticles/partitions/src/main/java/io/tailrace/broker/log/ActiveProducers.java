@@ -5,7 +5,7 @@ import io.tailrace.cluster.bus.DescribeProducers;
 import io.tailrace.log.PartitionLog;
 import java.util.List;
 
-/** Converts the producers of a log to their form on the bus. */
+/** Converts the producer states of a log to the entries of a DescribeProducers reply. */
 final class ActiveProducers {
 
     private ActiveProducers() {}

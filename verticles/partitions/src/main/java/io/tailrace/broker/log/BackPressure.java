@@ -14,11 +14,12 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the append requests of a shard to its leaders no faster than the replicas confirm them
- * (docs/decisions/0043). A request that waits here keeps its bytes, so the listener stops reading its connection.
+ * Delays the append requests of a shard, so that producers write no faster than the replicas sync
+ * (docs/decisions/0043). A request that waits here keeps its buffer, which eventually makes the listener stop reading
+ * from its connection.
  *
- * <p>Coordinators never wait, because groups and transactions must continue under load. The mirror does not wait
- * either: it has one request in flight for each source node.
+ * <p>Appends of coordinators never wait, because groups and transactions must continue under load. Nor do those of the
+ * mirror, which has only one request in flight for each source node.
  */
 final class BackPressure {
 
@@ -30,7 +31,10 @@ final class BackPressure {
     private final HostedPartitions partitions;
     private final LogMetrics meters;
 
-    /** The full replica window that has blocked the queue since {@link #drainedMs}, or null. */
+    /**
+     * The window (a replica's limit on unconfirmed bytes) that was full and blocked the queue at the last
+     * {@link #drain}. Null if the queue was not blocked.
+     */
     private @Nullable ReplicaWindow blocker;
 
     private long drainedMs;
@@ -52,8 +56,8 @@ final class BackPressure {
     }
 
     /**
-     * Returns the key within which requests keep their order: the connection, or the partition for a gateway request.
-     * Those have no connection and only one partition.
+     * Returns the key that identifies a request's sender; the requests of one sender stay in order. It is the
+     * connection id. A gateway request has no connection and only one partition, so its key is that partition.
      */
     private static Object sender(Append append) {
         return append.connectionId() == Append.NO_CONNECTION
@@ -81,7 +85,10 @@ final class BackPressure {
         return queue.isEmpty();
     }
 
-    /** Appends the waiting requests that have room now. Call this before the batches of the turn are written. */
+    /**
+     * Appends the waiting requests that the replicas' limits on unconfirmed bytes now allow. Call this before the shard
+     * writes its pending batches, so that these are included.
+     */
     void drain(long nowMs) {
         if (blocker != null) {
             meters.delayed(
@@ -98,12 +105,13 @@ final class BackPressure {
     }
 
     /**
-     * Appends a request, and extends its deadline by the time that it waited here. As in Kafka, the timeout limits only
-     * the wait for replicas. A request that timed out just after its append would be sent again.
+     * Appends a request, and extends its deadline by the time that it has waited for back-pressure. As in Kafka, the
+     * produce timeout covers only the wait for replication. Otherwise the request could time out right after its
+     * append, and the producer would send it again.
      */
     private void append(Request request, long nowMs) {
         long deadlineMs = request.append.deadlineMs();
-        // Max() also guards against overflow.
+        // Math.max keeps the deadline unchanged if the sum overflows.
         long shiftedMs = Math.max(deadlineMs, deadlineMs + (nowMs - request.receivedMs));
         leaders.onAppend(request.call, request.append, shiftedMs, partitions, nowMs);
     }

@@ -29,7 +29,7 @@ final class Cleanables {
         HostedPartition best = null;
         double bestRatio = -1;
         for (HostedPartition partition : partitions.all()) {
-            // Logs that are not in memory are skipped. Housekeeping loads them when compaction may be due.
+            // Skip logs that are not loaded into memory. Housekeeping loads a log when its compaction may be due.
             boolean isOut = !partition.log().isInMemory() || request.except().contains(partition.key());
             double ratio = isOut ? -1 : dirtyRatio(partition, nowMs);
             if (ratio > bestRatio) {
@@ -62,7 +62,7 @@ final class Cleanables {
         }
     }
 
-    SwapInCleaned.Reply takeIn(SwapInCleaned request) {
+    SwapInCleaned.Reply swapIn(SwapInCleaned request) {
         HostedPartition partition = partitions.hosted(request.partition());
         if (partition == null) {
             return new SwapInCleaned.Reply(false);

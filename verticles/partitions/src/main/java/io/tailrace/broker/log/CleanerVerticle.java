@@ -105,7 +105,10 @@ public final class CleanerVerticle extends VerticleBase {
         step(chosen);
     }
 
-    /** Returns a key map that is large enough for the plan. Later passes reuse it. */
+    /**
+     * Returns the hash table from record keys to their latest offsets, with enough capacity for this compaction pass.
+     * Later passes reuse it.
+     */
     private OffsetMap mapFor(CompactionPlan plan) {
         long keys = plan.endOffset() - plan.firstDirtyOffset();
         int bytes = OffsetMap.memoryFor(keys, rules.get().mapBytes());
@@ -239,7 +242,7 @@ public final class CleanerVerticle extends VerticleBase {
         }
     }
 
-    /** Deletes the files of an unfinished pass. */
+    /** Stops the cleaner, and deletes the temporary files of an unfinished compaction pass. */
     @Override
     public Future<?> stop() {
         stopping = true;

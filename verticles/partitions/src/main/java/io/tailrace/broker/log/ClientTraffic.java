@@ -11,12 +11,12 @@ final class ClientTraffic {
     private long recordsOut;
     private long bytesOut;
 
-    void wrote(long records, long bytes) {
+    void countProduced(long records, long bytes) {
         recordsIn += records;
         bytesIn += bytes;
     }
 
-    void gave(long records, long bytes) {
+    void countFetched(long records, long bytes) {
         recordsOut += records;
         bytesOut += bytes;
     }

@@ -26,25 +26,29 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the reads of a shard without waiting for the disk (docs/decisions/0044). A read of {@link RecentWrites} is
- * answered at once. For any other, the {@link PageLoader} first brings index and records into the page cache. The shard
- * then checks the read again, because the log may have changed. Records of the remote store are downloaded last.
+ * Answers the reads of a shard without blocking its thread on the disk (docs/decisions/0044). A read of recently
+ * written records ({@link RecentWrites}) is answered at once. Any other read is <em>cold</em>: the {@link PageLoader}
+ * first loads the index and the records into the page cache on another thread. The shard then validates the read again,
+ * because the log may have changed meanwhile. Records in the remote store are downloaded after that.
  */
 final class ColdReads {
 
     /**
-     * The most uncached partitions that one read loads, since each keeps two files open. The others get their records
-     * with the next fetch.
+     * The maximum number of partitions whose records one fetch loads from disk, because each keeps two files open
+     * meanwhile. Further partitions get their records with the next fetch.
      */
     private static final int MAX_COLD_PARTS = 1_024;
 
-    /** The shard's operations that reads need. */
+    /** The operations of the shard that a read needs when it resumes after waiting for the disk. */
     interface Shard {
-        /** Returns the partition, which is opened again if it was closed meanwhile, or null. */
+        /**
+         * Returns the partition, and reopens it if it was closed while the read waited. Returns null if it has no log
+         * on this node.
+         */
         @Nullable
         HostedPartition find(PartitionKey partition);
 
-        /** Sends the replies. */
+        /** Lets the shard finish its pending work and send the queued replies. */
         void endTurn();
     }
 
@@ -75,15 +79,24 @@ final class ColdReads {
     }
 
     void answer(Call<?> call, Read request, @Nullable HostedPartition[] hosted) {
-        answer(call, request, hosted, reader.judge(request, hosted));
+        answer(call, request, hosted, reader.validate(request, hosted));
     }
 
-    /** @param hosted null where the partition is absent */
+    /**
+     * Replies to a read, after loading any of its records that are not in the page cache.
+     *
+     * @param hosted the partition of each entry of the request; null for one that has no log here
+     */
     void answer(Call<?> call, Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts) {
         answer(call, request, hosted, verdicts, true);
     }
 
-    /** @param mayLoadLogs true in the first round, which prepares unloaded logs; the second one loads their records */
+    /**
+     * Replies to a read, after loading any of its records that are not in the page cache.
+     *
+     * @param mayLoadLogs true in the first pass, which prefetches the files that are needed to load a log into memory.
+     *     A second pass then prefetches the records of those logs
+     */
     private void answer(
             Call<?> call,
             Read request,
@@ -131,7 +144,7 @@ final class ColdReads {
         }
         boolean repeats = hasUnloaded;
         load(call, pages, () -> {
-            judgeAgain(request, hosted, verdicts);
+            validateAgain(request, hosted, verdicts);
             if (repeats) {
                 answer(call, request, hosted, verdicts, false);
             } else {
@@ -157,7 +170,7 @@ final class ColdReads {
         Future<RemoteReads.Downloads> downloads = remote.download(request, hosted, parts);
         resumeAfter(downloads, call, () -> {
             try {
-                judgeAgain(request, hosted, verdicts);
+                validateAgain(request, hosted, verdicts);
                 replies.reply(call, reader.read(request, hosted, verdicts, postponed, downloads.result()));
             } finally {
                 downloads.result().release();
@@ -165,7 +178,10 @@ final class ColdReads {
         });
     }
 
-    /** Replies with the results of the local logs, or of the remote store where a search by time leads there. */
+    /**
+     * Replies to a ListOffsets request. It uses the results from the local logs, unless a timestamp lookup must be
+     * answered from the remote store.
+     */
     void afterSearch(Call<?> call, ListOffsets request, List<ListOffsets.Result> local) {
         Future<ListOffsets.Reply> found = remote.search(request, local, shard::find);
         if (found.isComplete()) {
@@ -175,7 +191,10 @@ final class ColdReads {
         }
     }
 
-    /** Runs {@code search} on the shard when the pages for the request's searches by time are loaded. */
+    /**
+     * Loads the index and log pages that the timestamp lookups of a ListOffsets request will read, and then runs
+     * {@code search} on the shard's thread.
+     */
     void beforeSearch(Call<?> call, ListOffsets request, Runnable search) {
         load(
                 call,
@@ -183,7 +202,10 @@ final class ColdReads {
                 () -> load(call, pagesOf(request, Prefetches::ofSearch), search));
     }
 
-    /** Runs {@code trim} on the shard when the last batches of the logs are loaded. */
+    /**
+     * Loads the last pages of the logs into the page cache, and then runs {@code trim} on the shard's thread.
+     * Truncating a file's preallocated space makes the kernel read those pages, which would otherwise block the shard.
+     */
     void beforeTrim(List<PartitionLog> logs, Runnable trim) {
         List<Prefetch> pages = new ArrayList<>(0);
         for (PartitionLog log : logs.subList(0, Math.min(logs.size(), MAX_COLD_PARTS))) {
@@ -241,26 +263,29 @@ final class ColdReads {
         }));
     }
 
-    private void judgeAgain(Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts) {
+    private void validateAgain(Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts) {
         for (int i = 0; i < hosted.length; i++) {
             HostedPartition before = hosted[i];
             if (before != null && verdicts[i] instanceof ReadVerdict.Served) {
                 Read.Part part = request.parts().get(i);
                 HostedPartition now = Objects.requireNonNullElse(shard.find(part.partition()), before);
                 hosted[i] = now;
-                verdicts[i] = reader.judge(now, part, request);
+                verdicts[i] = reader.validate(now, part, request);
             }
         }
     }
 
-    /** Completes when all reads are answered. No further read may begin. */
+    /**
+     * Returns a future that completes when all reads that wait for the disk or the remote store are answered. No
+     * further read may begin.
+     */
     Future<?> close() {
         remote.close();
         if (loading.isEmpty()) {
             loader.close();
             return Future.succeededFuture();
         }
-        // A read may have started to load more pages.
+        // Check again afterwards, because a resumed read may start to load further pages.
         return Future.join(List.copyOf(loading)).compose(resumed -> close());
     }
 }

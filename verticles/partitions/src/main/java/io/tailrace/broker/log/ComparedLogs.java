@@ -11,7 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Answers the log comparisons that a newly elected leader requests from this node. See {@link LogComparisons}. */
+/**
+ * Answers a newly elected leader that asks whether this node's replicas have more records than its own.
+ * {@link LogComparisons} is the leader's side.
+ */
 final class ComparedLogs {
 
     private ComparedLogs() {}
@@ -48,8 +51,9 @@ final class ComparedLogs {
     }
 
     /**
-     * Checks whether this log continues the leader's log. Only one leader writes each epoch, so two logs with the same
-     * epoch at an offset are equal up to that offset.
+     * Checks whether this log has all records of the new leader's log, and more. It suffices to compare the epoch at
+     * the leader's last offset: only one leader writes in each epoch, so two logs with the same epoch at an offset are
+     * equal up to there.
      */
     private static CompareLogs.Result compare(PartitionLog log, CompareLogs.Part leader) {
         try {

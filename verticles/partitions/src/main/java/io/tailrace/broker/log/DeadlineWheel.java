@@ -25,10 +25,13 @@ final class DeadlineWheel {
 
     private static final int SLOTS = 1024;
 
-    /** The slot of a deadline that is not in the wheel. */
-    private static final int OUT = -1;
+    /** The value of {@code Deadline.slot} while the deadline is not scheduled. */
+    private static final int UNSCHEDULED = -1;
 
-    /** The slot of a deadline that has left the wheel and is about to expire. */
+    /**
+     * The value of {@code Deadline.slot} while the deadline is due and removed from its slot, but its callback has not
+     * run yet.
+     */
     private static final int EXPIRING = -2;
 
     private final @Nullable Deadline[] slots = new Deadline[SLOTS];
@@ -43,7 +46,7 @@ final class DeadlineWheel {
     /** An operation that may time out. It can be in only one wheel, and only once at a time. */
     abstract static class Deadline {
         private long deadlineMs;
-        private int slot = OUT;
+        private int slot = UNSCHEDULED;
         private @Nullable Deadline previous;
         private @Nullable Deadline next;
 
@@ -68,7 +71,7 @@ final class DeadlineWheel {
     /** Removes the deadline, if it is in the wheel. */
     void cancel(Deadline deadline) {
         if (deadline.slot < 0) {
-            deadline.slot = OUT;
+            deadline.slot = UNSCHEDULED;
             return;
         }
         if (deadline.previous != null) {
@@ -82,7 +85,7 @@ final class DeadlineWheel {
         if (deadline.next != null) {
             deadline.next.previous = deadline.previous;
         }
-        deadline.slot = OUT;
+        deadline.slot = UNSCHEDULED;
         deadline.previous = null;
         deadline.next = null;
     }
@@ -133,7 +136,7 @@ final class DeadlineWheel {
         }
         for (Deadline expired : due) {
             if (expired.slot == EXPIRING) {
-                expired.slot = OUT;
+                expired.slot = UNSCHEDULED;
                 expired.expire(nowMs);
             }
         }

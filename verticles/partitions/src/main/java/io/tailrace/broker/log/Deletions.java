@@ -24,16 +24,20 @@ import org.slf4j.LoggerFactory;
  * Serves DeleteRecords (KIP-107). The leader raises its log start offset at once. It responds when every live replica
  * has done so too, so that a new leader cannot serve the deleted records again.
  *
- * <p>The start of a tiered partition is in the metadata, so the request also waits for the controller.
+ * <p>The log start offset of a tiered partition is stored in the cluster metadata, so the request also waits for the
+ * controller.
  *
  * <p>As in Kafka, the request's timeout covers only the wait for other replicas, not the leader's own sync.
  *
- * <p>Few requests wait at a time, so all of them are checked after each turn.
+ * <p>Few requests wait at a time, so the shard simply checks all of them after each batch of work.
  */
 final class Deletions {
     private static final Logger LOG = LoggerFactory.getLogger(Deletions.class);
 
-    /** How long a request may wait for the leader's own sync after its timeout. */
+    /**
+     * How much longer a DeleteRecords request may wait after its timeout, until the leader has synced its own new log
+     * start offset.
+     */
     private static final long MAX_SYNC_WAIT_MS = 30_000;
 
     /** A request that waits for its reply. */
@@ -41,13 +45,19 @@ final class Deletions {
         private final Call<?> call;
         private final DeleteRecords.Result[] results;
 
-        /** The partitions without a result; null for the others. */
+        /**
+         * The partition of each entry of the request whose deletion is still incomplete. An entry is null once it has
+         * its final result.
+         */
         private final @Nullable HostedPartition[] waiting;
 
         private final long[] targets;
         private final BitSet tiered = new BitSet(0);
 
-        /** True after the request's timeout, when it waits only for the leader's sync. */
+        /**
+         * True once the request's timeout has passed. It then no longer waits for followers, but only until the leader
+         * has synced its new log start offset.
+         */
         private boolean isOverdue;
 
         Pending(Call<?> call, int parts) {
@@ -58,7 +68,7 @@ final class Deletions {
         }
 
         /** Updates the results, and returns true if the request can be answered. */
-        boolean look() {
+        boolean check() {
             boolean decided = true;
             for (int part = 0; part < waiting.length; part++) {
                 HostedPartition partition = waiting[part];
@@ -82,7 +92,7 @@ final class Deletions {
         void expire(long nowMs) {
             boolean wasOverdue = isOverdue;
             isOverdue = true;
-            if (look() || wasOverdue) {
+            if (check() || wasOverdue) {
                 pending.remove(this);
                 answer();
             } else {
@@ -121,7 +131,7 @@ final class Deletions {
             }
         }
         asked.isOverdue = nowMs >= request.deadlineMs();
-        if (asked.look()) {
+        if (asked.check()) {
             asked.answer();
         } else {
             pending.add(asked);
@@ -129,7 +139,11 @@ final class Deletions {
         }
     }
 
-    /** Returns the result for a partition without a log. If {@code absence} is NONE, there is nothing to delete. */
+    /**
+     * Returns the DeleteRecords result for a partition that has no log here.
+     *
+     * @param absence the error for the client, or NONE if this node leads the partition and it is simply empty
+     */
     private static DeleteRecords.Result absent(long beforeOffset, Errors absence) {
         if (absence != Errors.NONE) {
             return refused(absence);
@@ -196,9 +210,9 @@ final class Deletions {
     }
 
     /** Checks the waiting requests, because followers may have advanced or the leader may have changed. */
-    void look() {
+    void check() {
         if (!pending.isEmpty()) {
-            answer(Pending::look);
+            answer(Pending::check);
         }
     }
 

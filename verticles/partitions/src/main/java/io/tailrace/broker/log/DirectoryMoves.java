@@ -18,14 +18,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves logs of a shard to other log directories while they are in use. Another thread copies them in pieces, at the
- * rate of {@link MovePace}. The shard's thread copies the last piece and switches to the copy.
+ * Moves logs of a shard to other log directories while they are in use (KIP-113). A background thread copies each log
+ * in chunks, at the rate that {@link MovePace} allows. The shard's thread copies the last chunk, and switches to the
+ * copy.
  */
 final class DirectoryMoves {
 
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryMoves.class);
 
-    /** How often to check whether the shard can switch to a nearly complete copy. */
+    /**
+     * How often to check whether a log's copy in its new directory is complete enough for the shard to switch to it.
+     */
     private static final long POLL_INTERVAL_MS = 20;
 
     private final Vertx vertx;
@@ -40,7 +43,9 @@ final class DirectoryMoves {
     private boolean copying;
     private boolean stopping;
 
-    /** @param idleTurn ends a turn of the shard */
+    /**
+     * @param idleTurn makes the shard write and sync its logs, at which point it can switch a log to its new directory
+     */
     DirectoryMoves(Vertx vertx, HostedPartitions partitions, ShardPorts ports, Runnable idleTurn) {
         this.vertx = vertx;
         this.partitions = partitions;
@@ -64,7 +69,8 @@ final class DirectoryMoves {
             results.replaceAll(result -> result == Errors.NONE ? Errors.KAFKA_STORAGE_ERROR : result);
         }
         if (!isWaiting) {
-            schedule(1); // later, so that it does not run inside the shard's current turn
+            // Start through a timer, so that the copying does not begin while the shard is still handling requests.
+            schedule(1);
         }
         return new MoveLogs.Reply(results);
     }
@@ -89,7 +95,10 @@ final class DirectoryMoves {
         return partitions.shardLog().moves();
     }
 
-    /** Copies the next piece, unless a copy is running or nothing is left. Call this periodically, between turns. */
+    /**
+     * Starts copying the next chunk of a log that moves to another directory, unless a chunk is being copied or no move
+     * is pending. Call this periodically, but not while the shard is handling requests.
+     */
     void step() {
         report();
         if (copying || isWaiting || stopping || partitions.brokerEpoch() < 0) {

@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports failed replicas to the controller, if the image still relies on them: their log is offline, corrupt, or could
- * not be created. Each check derives its report from the logs and the image alone, so the next check repeats a lost
- * one.
+ * Reports this node's failed replicas to the controller, so that it removes them from the ISR and moves their
+ * leadership. A replica has failed if its log is offline, is corrupt, or could not be created. Each check builds the
+ * report afresh from the logs and the cluster metadata, so a lost report is repeated by the next check.
  *
  * <p>Confined to the shard's thread. At most one report is in flight.
  */
@@ -27,7 +27,7 @@ final class FailureReports {
 
     private static final long TIMEOUT_MS = 5_000;
 
-    /** Bounds one request. The next check reports the remaining replicas. */
+    /** The maximum number of failed replicas in one report to the controller. The next check reports the rest. */
     private static final int MAX_REPLICAS = 1_000;
 
     private final Context shard;
@@ -42,7 +42,7 @@ final class FailureReports {
     }
 
     /** Checks for failed replicas, and reports them if there are any. */
-    void look(HostedPartitions partitions) {
+    void check(HostedPartitions partitions) {
         long nowMs = System.currentTimeMillis();
         long brokerEpoch = partitions.brokerEpoch();
         if (inFlight || brokerEpoch < 0) {
@@ -52,7 +52,9 @@ final class FailureReports {
         for (PartitionLog log : partitions.shardLog().partitions()) {
             if (!log.isOnline()) { // keep this loop cheap: there may be tens of thousands of logs
                 HostedPartition hosted = partitions.hosted(Housekeeping.key(log));
-                // The last replica keeps leading while it waits for space, because nothing would elect it again.
+                // A log that is offline only until the disk has space is reported as readable. It then stays the leader
+                // if no other replica can take over. Otherwise the partition would stay without a leader, because no
+                // election is triggered when space becomes free.
                 add(failed, Housekeeping.key(log), log.awaitsSpace(), hosted != null && hosted.isCorrupt(), partitions);
             }
         }
@@ -63,13 +65,14 @@ final class FailureReports {
             if (hosted.isCorrupt()) {
                 add(failed, hosted.key(), true, true, partitions);
             } else if (!hosted.log().hasRoomForCopies(nowMs) && partitions.isInSyncWithOthers(hosted.key())) {
-                // Report a replica whose disk is full, or producers would wait for it. The last in-sync replica keeps
-                // leading.
+                // Report a replica whose disk is too full to replicate, so that it leaves the ISR and producers do not
+                // wait for it. The only in-sync replica of a partition is not reported.
                 add(failed, hosted.key(), true, false, partitions);
             }
         }
         for (TopicIdPartition unopened : partitions.unopened()) {
-            // As with a corrupt log, the last replica keeps leading, because a later attempt may open the log.
+            // A replica whose log could not be opened is reported as readable. It then stays the leader if no other
+            // replica can take over, because a later attempt to open the log may succeed.
             add(failed, HostedPartitions.key(unopened), true, false, partitions);
         }
         if (failed.isEmpty()) {

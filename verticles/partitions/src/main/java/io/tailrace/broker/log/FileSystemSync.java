@@ -21,9 +21,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Syncs several files with one {@code syncfs}, which commits the file system once instead of once for each file.
  *
- * <p>The call also writes every other unsynced file of that file system. So this class declines while much data is
- * unsynced, and for a while after calls that were much slower than syncing each file. The caller then syncs each file.
- * {@code docs/decisions/0042} explains each rule. Thread-safe.
+ * <p>The call also writes every other unsynced file of that file system. So this class does not use it while the kernel
+ * has many dirty pages, nor for a while after it was much slower than syncing the files one by one. The caller must
+ * then sync each file itself. {@code docs/decisions/0042} explains each rule. Thread-safe.
  */
 final class FileSystemSync {
 
@@ -33,7 +33,10 @@ final class FileSystemSync {
         /** Returns the type of the directory's file system, such as {@code ext4}. */
         String type(Path directory) throws IOException;
 
-        /** Returns whether the file is on the directory's file system. A link to a partition's folder may lead to another disk. */
+        /**
+         * Returns true if the file is on the same file system as the directory. It may not be, because a partition's
+         * folder can be a symbolic link to another disk.
+         */
         boolean contains(Path directory, FileChannel file) throws IOException;
 
         /** Returns the size of the dirty pages of all processes. */
@@ -47,8 +50,8 @@ final class FileSystemSync {
     }
 
     /**
-     * This many initial syncs do not use {@code syncfs}, so a node that rarely syncs several files never pays for
-     * linking the native calls.
+     * The number of syncs after startup that do not use {@code syncfs}. A node that rarely syncs several files at once
+     * thus never pays for linking the native functions.
      */
     static final int FIRST_SYNCS = 32;
 
@@ -58,14 +61,14 @@ final class FileSystemSync {
     static final long PAUSE_NANOS = 10_000_000_000L;
 
     /**
-     * Once in this many syncs, the caller syncs each file separately. This keeps the timing that {@code syncfs} is
-     * compared with up to date.
+     * Every this many syncs, {@code syncfs} is skipped and the caller syncs each file separately. That refreshes the
+     * baseline time against which the speed of {@code syncfs} is judged.
      */
     static final int COMPARE_EVERY = 64;
 
     /**
-     * {@code syncfs} counts as slow if it takes this many times as long as syncing each file. That indicates unsynced
-     * files of other programs, since a busy disk slows both methods alike.
+     * {@code syncfs} counts as too slow if it takes this many times as long as syncing each file separately. A busy
+     * disk slows both methods alike, so such a difference means that {@code syncfs} also writes other programs' files.
      */
     private static final int SLOWER_TIMES = 4;
 
@@ -115,7 +118,8 @@ final class FileSystemSync {
         long began = clock.getAsLong();
         int errno = kernel.syncFileSystem(channels.getFirst());
         if (errno != 0) {
-            // The error may belong to any file of the file system. Each of our files still reports its own.
+            // The error may concern any file on the file system. The caller now syncs our files one by one, which
+            // reports an error only for those that are affected.
             LOG.warn(
                     "syncfs failed for the file system of {} with errno {}; the node syncs each file instead",
                     directory,
@@ -123,11 +127,13 @@ final class FileSystemSync {
             pause();
             return false;
         }
-        // This check consumes a file's error, so a later sync of that file would succeed.
+        // The kernel reports a file's write error only once, and this check consumes it. So a failure must be thrown
+        // here: a later sync of that file would wrongly succeed.
         if (!channels.stream().allMatch(kernel::wasWritten)) {
             throw new StorageException(StorageException.Kind.IO, "the kernel could not write a file in " + directory);
         }
-        // After overwrites that change no metadata, syncfs need not flush the device's cache. This call does.
+        // If the writes only overwrote existing blocks, syncfs may return without flushing the disk's write cache.
+        // Syncing one of the files forces that flush.
         files.getFirst().sync();
         measured(clock.getAsLong() - began - FILE_NANOS * files.size());
         return true;
@@ -160,8 +166,8 @@ final class FileSystemSync {
     }
 
     /**
-     * Returns true if the kernel has too many dirty pages. Asking costs a third as much as {@code syncfs}, so a
-     * negative result is cached briefly.
+     * Returns true if the kernel has so many dirty pages that {@code syncfs} would be slow. Reading that number costs a
+     * third as much as a {@code syncfs}, so a result of false is cached briefly.
      */
     private boolean isMuchUnsynced(Kernel kernel) throws IOException {
         long nowNanos = clock.getAsLong();

@@ -6,8 +6,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The partitions that a shard copies from one leader. It holds those whose fetch position is still to be sent, now or
- * after a sync or pause. It only counts the others, which have sent their position and wait for a response.
+ * The partitions that a shard replicates from one leader. A partition whose next fetch has not been sent yet is kept in
+ * a set; it may be ready, or wait for a sync or a backoff. Partitions whose fetch is waiting for the leader's response
+ * are only counted.
  */
 final class FollowedPartitions {
 
@@ -15,9 +16,9 @@ final class FollowedPartitions {
     private int sent;
 
     /**
-     * Moves a partition to the set that matches its state.
+     * Records which leader a partition follows, and whether its fetch has been sent to that leader.
      *
-     * @param to null if the partition follows no leader
+     * @param to the partitions of that leader; null if the partition follows none
      */
     static void place(HostedPartition partition, @Nullable FollowedPartitions to, boolean isPositionSent) {
         FollowedPartitions from = partition.copies();
@@ -41,7 +42,7 @@ final class FollowedPartitions {
         partition.copies(to, isPositionSent);
     }
 
-    /** Returns the partitions with a position to send, in insertion order. */
+    /** Returns the partitions whose next fetch has not been sent to the leader yet, in insertion order. */
     Set<HostedPartition> unsent() {
         return unsent;
     }

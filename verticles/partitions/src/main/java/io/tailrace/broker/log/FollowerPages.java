@@ -21,12 +21,15 @@ final class FollowerPages {
 
     static final int KEPT_BYTES = 4 << 20;
 
-    /** A follower releases pages each time it has copied this much. */
+    /**
+     * A follower evicts its older records from the page cache each time it has replicated this many bytes of a
+     * partition.
+     */
     static final int STEP_BYTES = 2 << 20;
 
     /**
-     * The overlap between successive released ranges. It is needed because the kernel keeps pages that are not written
-     * yet, and large pages that a range covers only in part.
+     * Each range that is evicted from the page cache overlaps the previous one by this much. The second attempt is
+     * needed because the kernel does not evict dirty pages, nor large pages that a range covers only in part.
      */
     private static final int OVERLAP_BYTES = 2 * STEP_BYTES;
 
@@ -39,7 +42,10 @@ final class FollowerPages {
         this.followersServe = followersServe;
     }
 
-    /** Call this when the follower has written copied records. */
+    /**
+     * Evicts older records from the page cache if enough new ones have been replicated. Call this after the follower
+     * has written fetched records.
+     */
     void written(HostedPartition partition) {
         long copiedBytes = partition.takeCopiedBytes(STEP_BYTES);
         PartitionLog log = partition.log();
@@ -59,8 +65,9 @@ final class FollowerPages {
     }
 
     /**
-     * Releases the pages of the recently copied records, except the newest ones. Only the last batch's segment is
-     * handled; the end of an earlier segment stays cached until the kernel needs the memory.
+     * Evicts the recently replicated records from the page cache, except for the newest {@link #KEPT_BYTES}. Only the
+     * segment of the last batch is handled; the end of an earlier segment stays cached until the kernel needs the
+     * memory.
      */
     private void releaseBefore(LogSlice lastBatch, long copiedBytes) {
         if (lastBatch instanceof LogSlice.OfFile it && it.position() > KEPT_BYTES) {

@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
  * Runs the {@link FollowerReplica} of each partition that a shard follows. It applies the leader's responses to the
  * logs, and returns the next fetch positions as {@link FollowerTurn} describes.
  *
- * <p>Copied batches share the write and the sync of the turn's other batches, so copying costs no sync of its own.
+ * <p>Replicated batches are written and synced together with the shard's other pending batches, so replication needs no
+ * sync of its own.
  */
 final class Followers {
 
@@ -50,8 +51,8 @@ final class Followers {
     private final Map<Integer, FollowedPartitions> byLeader = new HashMap<>();
 
     /**
-     * The last logged reason for each partition that cannot copy. Only changes are logged, because a partition retries
-     * five times a second.
+     * For each partition whose log rejects the leader's batches, the reason that was logged last. A reason is logged
+     * only when it changes, because the follower retries five times a second.
      */
     private final Map<PartitionKey, String> refusals = new HashMap<>();
 
@@ -190,7 +191,10 @@ final class Followers {
         };
     }
 
-    /** Call this when the staged batches are written. */
+    /**
+     * Tells the partition's follower state machine that its fetched batches were written to the log file. Call this
+     * after each write.
+     */
     void written(HostedPartition partition, long nowMs) {
         if (partition.isCopying()) {
             partition.copying(false);
@@ -199,7 +203,7 @@ final class Followers {
         }
     }
 
-    /** Call this when the durable end may have advanced. */
+    /** Tells the partition's follower state machine that the log's durable end offset may have advanced. */
     void synced(HostedPartition partition, long nowMs) {
         if (partition.follower().isFollowing()) {
             window.synced(partition.follower(), partition.log().durableEndOffset(), nowMs);
@@ -207,7 +211,7 @@ final class Followers {
         }
     }
 
-    /** Call this when the staged batches could not be written. */
+    /** Tells the partition's follower state machine that its fetched batches could not be written to the log file. */
     void failed(HostedPartition partition, long nowMs) {
         if (partition.follower().isFollowing()) {
             partition.copying(false);
@@ -215,14 +219,18 @@ final class Followers {
         }
     }
 
-    /** Replies to the fetchers that may send their next fetch. Call this after the turn's batches are written. */
+    /**
+     * Sends the next fetch positions to each fetcher that may now send another fetch to its leader. Call this after the
+     * shard has written its pending batches.
+     */
     void answer(HostedPartitions partitions, long nowMs) {
         for (Iterator<Waiting> all = waiting.iterator(); all.hasNext(); ) {
             Waiting turn = all.next();
             FollowedPartitions copies = copies(turn.leaderId);
             if (mayFetch(turn, copies, nowMs)) {
                 all.remove();
-                // The fetcher must ask again for partitions whose log could not be opened yet.
+                // If some logs could not be opened yet, the fetcher must ask this shard again later, when they may be
+                // ready to fetch.
                 long retryAtMs = partitions.unopened().isEmpty() ? Long.MAX_VALUE : nowMs + Housekeeping.CLEAN_UP_MS;
                 replies.reply(turn.call, reply(partitions.shardLog(), copies, retryAtMs, nowMs));
             }
@@ -230,8 +238,10 @@ final class Followers {
     }
 
     /**
-     * Returns true if the fetcher may send its next fetch. A fetch that reports a sync is allowed even if the window of
-     * unsynced data is full: the sync covers all earlier writes, so the window is exceeded by one response at most.
+     * Returns true if the fetcher may send its next fetch to the leader. It may if it pipelines and the limit on
+     * unsynced bytes allows more, or if none of its partitions waits for a sync. It also may if a completed sync must
+     * be reported to the leader, even when the limit is reached: that sync covered all earlier writes, so the limit is
+     * exceeded by one response at most.
      */
     private boolean mayFetch(Waiting turn, FollowedPartitions copies, long nowMs) {
         return (turn.pipelined && window.hasRoom())
@@ -239,7 +249,10 @@ final class Followers {
                 || copies.unsent().stream().anyMatch(it -> hasUnreportedSync(it, nowMs));
     }
 
-    /** Returns true if a fetcher will bring more records during the next sync, which therefore needs its own thread. */
+    /**
+     * Returns true if a fetcher will deliver more records while the next sync runs. The shard must then run that sync
+     * on another thread, to stay free for those records.
+     */
     boolean isPipelining() {
         return waiting.stream().anyMatch(Waiting::pipelined);
     }
@@ -255,14 +268,15 @@ final class Followers {
     }
 
     private FollowerTurn.Reply reply(ShardLog shardLog, FollowedPartitions copies, long latestMs, long nowMs) {
-        int kept = copies.sent();
+        int parked = copies.sent();
         List<HostedPartition> unsent = List.copyOf(copies.unsent());
         List<FollowerTurn.Position> positions = new ArrayList<>(unsent.size());
         long retryAtMs = latestMs;
         int place = 0;
         for (HostedPartition partition : unsent) {
             if (!partition.log().hasRoomForCopies(nowMs)) {
-                // The disk is too full. Send no fetch position, or the leader would wait for this replica.
+                // The disk is too full to replicate this partition. Leave it out of the fetch: a follower that fetches
+                // counts as caught up, and the leader would then wait for it.
                 retryAtMs = Math.min(retryAtMs, nowMs + Housekeeping.CLEAN_UP_MS);
                 continue;
             }
@@ -279,7 +293,7 @@ final class Followers {
                 retryAtMs = Math.min(retryAtMs, partition.follower().readyAtMs());
             }
         }
-        return new FollowerTurn.Reply(positions, retryAtMs, kept);
+        return new FollowerTurn.Reply(positions, retryAtMs, parked);
     }
 
     private static @Nullable FetchPosition position(HostedPartition partition, long nowMs) {

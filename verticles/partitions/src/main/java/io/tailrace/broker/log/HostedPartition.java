@@ -33,29 +33,35 @@ final class HostedPartition {
     private final RecentWrites.Tail tail = new RecentWrites.Tail();
     private final long firstNewProducerId;
 
-    /** The topic in the last applied image; compared by identity. */
+    /** The topic's metadata in the last image that this shard has applied. */
     private TopicImage topic;
 
     private @Nullable RemoteLog remote;
 
-    /** Bytes appended since the process started, and how many of them were announced to readers. */
+    /**
+     * The bytes appended since the partition was opened, and how many of them have been reported to waiting fetches as
+     * readable.
+     */
     private long appendedBytes;
 
     private long visibleBytes;
 
-    /** Bytes copied from leaders since {@link FollowerPages} last released pages. */
+    /** The bytes replicated from the leader since this log's older pages were last evicted from the page cache. */
     private long copiedBytes;
 
     /** The last stable offset at the last call of {@link #stableOffsetMoved}. */
     private long stableOffset = -1;
 
-    /** The partitions with the same leader, or null if this replica does not follow. Set by {@link FollowedPartitions}. */
+    /**
+     * The group of partitions that this shard replicates from the same leader, or null if this replica is not a
+     * follower. Maintained by {@link FollowedPartitions}.
+     */
     private @Nullable FollowedPartitions copies;
 
-    /** True while a fetch with this replica's position is in flight. */
+    /** True while this follower's fetch has been sent to the leader and has not been answered. */
     private boolean positionSent;
 
-    /** True while replicated batches are staged. The follower's state machine gets an event when they are written. */
+    /** True while batches fetched from the leader are appended in memory, but not yet written to the log file. */
     private boolean copying;
 
     private boolean corrupt;
@@ -72,10 +78,13 @@ final class HostedPartition {
     /** The high watermark last sent to each follower, by node id. Null unless consumers read from followers. */
     private @Nullable Map<Integer, Long> sentHighWatermark;
 
-    /** True if the current turn has appended to this partition. */
+    /** True if the partition is already in the list of partitions that the shard will write and sync next. */
     private boolean touched;
 
-    /** The cached result for a reader at the end, valid until an offset changes. */
+    /**
+     * The cached empty fetch result for readers that have reached the end of the log. It is rebuilt when one of its
+     * offsets changes.
+     */
     private Read.Result atEnd = NOT_ASKED;
 
     /**
@@ -103,8 +112,8 @@ final class HostedPartition {
         this.follower = new FollowerReplica(new ReplicaLog(log), highWatermark);
     }
 
-    /** Returns true if the follower has not been sent the current high watermark. */
-    boolean isNewsTo(int followerId) {
+    /** Returns true if the high watermark has advanced since it was last sent to this follower. */
+    boolean hasNewHighWatermarkFor(int followerId) {
         Map<Integer, Long> sent = sentHighWatermark;
         return sent == null || sent.getOrDefault(followerId, -1L) < leader.highWatermark();
     }
@@ -129,13 +138,19 @@ final class HostedPartition {
         return corrupt || log.isCorrupt();
     }
 
-    /** Returns true while a corrupt log is copied again, until the replica is in sync. */
+    /**
+     * Returns true if this log replaces a corrupt one, and is still being copied from the leader. That ends when the
+     * replica rejoins the ISR.
+     */
     boolean isRecopying() {
         recopying &= !image().isr().contains(nodeId);
         return recopying;
     }
 
-    /** Returns the lowest producer id that was allocated after the partition was opened here. */
+    /**
+     * Returns the cluster's next unallocated producer id at the time when this node opened the partition. Producers
+     * with this id or a higher one started after that time.
+     */
     long firstNewProducerId() {
         return firstNewProducerId;
     }
@@ -198,8 +213,9 @@ final class HostedPartition {
     }
 
     /**
-     * Returns the log start offset for clients. A leader's local log begins beyond the remote log only if the records
-     * in between were deleted on purpose. A follower may just lack the newest metadata.
+     * Returns the log start offset that clients see. For a tiered partition, that is normally the start of the remote
+     * log. If the local log starts after the end of the remote log, a leader returns the local start, because the
+     * records in between must have been deleted. On a follower such a gap may only mean that its metadata is outdated.
      */
     long startOffset() {
         RemoteLog known = remote;
@@ -217,7 +233,10 @@ final class HostedPartition {
         return request.follower() == null ? startOffset() : log.logStartOffset();
     }
 
-    /** Raises the high watermark before an election. */
+    /**
+     * Raises the high watermark to an offset that is known to be committed, just before this replica becomes the
+     * leader.
+     */
     void committedTo(long offset) {
         highWatermark.advanceTo(offset);
     }
@@ -226,7 +245,10 @@ final class HostedPartition {
         return topic.partitions().get(key.partition());
     }
 
-    /** Counts appended bytes. Returns true for the first append of a turn. */
+    /**
+     * Adds to the count of appended bytes, and marks the partition as needing a write and sync. Returns true if it was
+     * not marked yet.
+     */
     boolean touch(int bytes) {
         appendedBytes += bytes;
         boolean first = !touched;
@@ -235,13 +257,13 @@ final class HostedPartition {
     }
 
     /** Counts records that clients have produced. */
-    void wrote(long records, long bytes) {
-        counted().wrote(records, bytes);
+    void countProduced(long records, long bytes) {
+        counted().countProduced(records, bytes);
     }
 
     /** Counts records that clients have fetched. */
-    void gave(long records, long bytes) {
-        counted().gave(records, bytes);
+    void countFetched(long records, long bytes) {
+        counted().countFetched(records, bytes);
     }
 
     private ClientTraffic counted() {
@@ -259,12 +281,15 @@ final class HostedPartition {
         return traffic;
     }
 
-    /** Restores the counters of a partition that was closed. */
+    /** Restores the client traffic counters from the time before the partition was closed for being idle. */
     void traffic(@Nullable ClientTraffic before) {
         traffic = before;
     }
 
-    /** Returns true if the log is unloaded and no request waits for it. */
+    /**
+     * Returns true if the partition can be closed: its log is healthy and unloaded from memory, all its records are
+     * committed, and no fetch waits for it.
+     */
     boolean isUnused() {
         return !log.isInMemory()
                 && readers.size() == 0
@@ -291,9 +316,12 @@ final class HostedPartition {
         copiedBytes += bytes;
     }
 
-    /** Returns the copied bytes and resets the counter, or returns 0 while there are fewer than {@code leastBytes}. */
-    long takeCopiedBytes(long leastBytes) {
-        long taken = copiedBytes < leastBytes ? 0 : copiedBytes;
+    /**
+     * Returns the bytes replicated since the counter was last reset, and resets it. While they are fewer than
+     * {@code minBytes}, returns 0 and keeps counting.
+     */
+    long takeCopiedBytes(long minBytes) {
+        long taken = copiedBytes < minBytes ? 0 : copiedBytes;
         copiedBytes -= taken;
         return taken;
     }
@@ -311,8 +339,9 @@ final class HostedPartition {
     }
 
     /**
-     * Returns how many bytes became visible when the high watermark rose from {@code before} to {@code now}. Below the log
-     * end this is an estimate from the offsets. It is rounded up, so that no reader waits too long.
+     * Returns how many bytes have become readable for consumers, now that the high watermark has risen from
+     * {@code before} to {@code now}. If it is still below the log end, the number is estimated from the offsets. It is
+     * rounded up, so that no fetch waits too long for its {@code minBytes}.
      */
     long becameVisible(long before, long now) {
         log.onHighWatermark(now);
@@ -341,7 +370,10 @@ final class HostedPartition {
         return moved;
     }
 
-    /** Returns the result for a reader that has reached the end. */
+    /**
+     * Returns a fetch result with the partition's current offsets and no records, for a reader that has reached the
+     * end.
+     */
     Read.Result atEnd(Read request) {
         boolean committed = request.isolation() == Isolation.READ_COMMITTED;
         long highWatermark = leader.highWatermark();

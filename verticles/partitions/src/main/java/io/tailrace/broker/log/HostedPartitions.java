@@ -65,7 +65,9 @@ final class HostedPartitions {
     /** The partitions that this node leads and that have other replicas. */
     private final Set<HostedPartition> followed = new LinkedHashSet<>();
 
-    /** The reads that wait at partitions that were never written. */
+    /**
+     * The fetches that wait for records in partitions that have no log yet, because nothing was ever written to them.
+     */
     private final Map<PartitionKey, WaitList> awaitingLog = new HashMap<>();
 
     private RemoteImage remote = RemoteImage.EMPTY;
@@ -169,17 +171,17 @@ final class HostedPartitions {
         return hosted;
     }
 
-    /** Returns the error after {@link #findOrCreate} has returned null. */
+    /** Returns the error for the client after {@link #findOrCreate} has returned null for this partition. */
     Errors failure(PartitionKey key) {
         Errors absence = absence(key, -1);
         return absence == Errors.NONE ? Errors.KAFKA_STORAGE_ERROR : absence;
     }
 
     /**
-     * Returns the error after {@link #find} has returned null.
+     * Returns the error for the client after {@link #find} has returned null for this partition.
      *
      * @param leaderEpoch the epoch that the client expects, or -1
-     * @return NONE if this node leads the partition, and nothing was ever written to it
+     * @return NONE if this node leads the partition, and it has no log only because nothing was ever written to it
      */
     Errors absence(PartitionKey key, int leaderEpoch) {
         return roles.absence(id(key), leaderEpoch);
@@ -193,7 +195,10 @@ final class HostedPartitions {
                 .orElse(-1);
     }
 
-    /** Returns the wait list of a partition without a log. Its reads end when it gets a log or another leader. */
+    /**
+     * Returns the list in which fetches wait for a partition that has no log yet. They are answered when the log is
+     * created, or when this node stops being the leader.
+     */
     WaitList awaitingLog(PartitionKey key) {
         return awaitingLog.computeIfAbsent(key, first -> new WaitList());
     }
@@ -226,7 +231,7 @@ final class HostedPartitions {
             if (!wasRegistered && roles.brokerEpoch() >= 0) {
                 finishDeletions();
             }
-            wakeWhereNothingIsToCome();
+            wakeReadsOfLostPartitions();
         }
     }
 
@@ -252,12 +257,15 @@ final class HostedPartitions {
         return !remote.logs().isEmpty();
     }
 
-    /** See {@link LogConfigs#isTiered}. */
+    /** Returns true if the partition's topic uses tiered storage, and this node has a remote store. */
     boolean isTiered(PartitionKey key) {
         return roles.image().topic(key.topicId()).filter(configs::isTiered).isPresent();
     }
 
-    /** Deletes the logs of topics that were deleted before this shard had its first image, as when the last process ended too early. */
+    /**
+     * Deletes the logs of topics that were deleted before this shard saw its first metadata image. Such logs remain if
+     * the previous process stopped before it could delete them.
+     */
     private void finishDeletions() {
         List<Path> unknown = new ArrayList<>(0);
         for (PartitionLog log : List.copyOf(shardLog.partitions())) {
@@ -279,7 +287,7 @@ final class HostedPartitions {
         }
     }
 
-    private void wakeWhereNothingIsToCome() {
+    private void wakeReadsOfLostPartitions() {
         awaitingLog.entrySet().removeIf(entry -> {
             if (absence(entry.getKey(), -1) != Errors.NONE) {
                 reads.wake(entry.getValue());
@@ -289,11 +297,13 @@ final class HostedPartitions {
     }
 
     /** Unloads unused logs from memory. */
-    void rest(long nowMs) {
+    void unloadIdleLogs(long nowMs) {
         shardLog.restIdle(nowMs, log -> closeUnused(Housekeeping.key(log), nowMs));
     }
 
-    /** Closes a partition whose log has left the memory, if nothing waits at it and no other node needs it. */
+    /**
+     * Closes a partition whose log was unloaded from memory, if no request waits for it and it has no other replicas.
+     */
     void closeUnused(PartitionKey key, long nowMs) {
         HostedPartition hosted = byKey.get(key);
         if (hosted != null && hosted.isUnused()) {
@@ -369,7 +379,10 @@ final class HostedPartitions {
         }
     }
 
-    /** Leads a partition whose election {@link LogComparisons} has delayed. */
+    /**
+     * Makes this node the leader of a partition, after {@link LogComparisons} has found that no other replica has a
+     * longer log.
+     */
     void leadAfterComparison(HostedPartition hosted, ReplicaSet replicas, long nowMs) {
         changeRole(hosted, () -> lead(hosted, replicas, nowMs), nowMs);
     }

@@ -28,7 +28,7 @@ final class Housekeeping {
 
     private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);
 
-    /** The interval between calls of {@link #tick}. */
+    /** The interval at which the shard runs its periodic background work by calling {@link #tick}. */
     static final long CLEAN_UP_MS = 2_000;
 
     private final HostedPartitions partitions;
@@ -43,7 +43,10 @@ final class Housekeeping {
     private final WorkerExecutor removalThread;
 
     private final ArrayDeque<PartitionKey> round = new ArrayDeque<>();
-    /** The logs whose lack of space was reported. Their retries fail silently. */
+    /**
+     * The logs for which an error about a full disk was already logged. Further failed attempts to recover them are not
+     * logged.
+     */
     private final Set<TopicPartition> awaitingSpace = new HashSet<>();
 
     private final StateMemory producerMemory;
@@ -80,7 +83,8 @@ final class Housekeeping {
                 round.add(key(log));
             }
         } else if (round.isEmpty() && partitions.hasRemoteLogs()) {
-            // Check tiered logs at every tick, because a small local disk could fill up before the next round.
+            // Apply the retention of tiered logs at every tick. A small local disk could fill up before the next
+            // regular retention check.
             partitions.shardLog().partitions().stream()
                     .map(Housekeeping::key)
                     .filter(key -> partitions.remoteLog(key) != null)
@@ -143,7 +147,7 @@ final class Housekeeping {
         }
     }
 
-    /** Stops the work. The next start does the rest. */
+    /** Stops the background work. Whatever is unfinished is done after the node's next start. */
     void stop() {
         stopping = true;
     }
@@ -166,7 +170,7 @@ final class Housekeeping {
         PartitionKey next = round.poll();
         if (next != null) {
             try {
-                lookAt(next, nowMs);
+                checkLog(next, nowMs);
             } catch (StorageException offline) {
                 LOG.error("topic={} partition={}: retention failed", next.topic(), next.partition(), offline);
             }
@@ -174,7 +178,7 @@ final class Housekeeping {
         return !round.isEmpty();
     }
 
-    private void lookAt(PartitionKey key, long nowMs) {
+    private void checkLog(PartitionKey key, long nowMs) {
         PartitionLog log = partitions.logOf(key);
         if (log == null) {
             return;
@@ -187,14 +191,15 @@ final class Housekeeping {
                         && log.logStartOffset() < remote.endOffset());
         boolean mayBeDirty = !log.isInMemory() && log.mayBeDirty(nowMs);
         if (!log.isInMemory()) {
-            partitions.closeUnused(key, nowMs); // a read may have been waiting there when its log was unloaded
+            // Try again to close the idle partition. A waiting fetch may have prevented that when its log was unloaded.
+            partitions.closeUnused(key, nowMs);
         }
         HostedPartition partition = mayBeOld || mayBeDirty ? partitions.find(key, nowMs) : null;
         if (partition == null || !partition.log().isOnline()) {
             return;
         }
         if (mayBeDirty) {
-            // Loads the log, because the cleaner sees only loaded logs.
+            // This call loads the log into memory as a side effect. The log cleaner considers only loaded logs.
             partition.log().dirtyRatio(partition.leader().highWatermark(), nowMs);
         }
         if (mayBeOld) {

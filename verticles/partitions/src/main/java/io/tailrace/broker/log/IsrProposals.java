@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the ISR changes of a shard's leaders to the controller, in one request per turn. Each leader's state machine
- * gets a response to its proposal, which is an error if the controller is unreachable. The state machines retry by
- * themselves.
+ * Sends the ISR changes that a shard's leaders propose to the controller, batched into one AlterPartition request. Each
+ * leader's state machine gets the result of its proposal, which is an error if the controller is unreachable. The state
+ * machines retry by themselves.
  */
 final class IsrProposals {
 
@@ -28,7 +28,11 @@ final class IsrProposals {
     /** After this time a proposal fails, and the leader's state machine sends it again. */
     private static final long TIMEOUT_MS = 5_000;
 
-    /** @param removals the reason for each follower that the proposal removes, by node id */
+    /**
+     * An ISR change that a partition's leader proposes.
+     *
+     * @param removals for each follower that it removes from the ISR, by node id, the reason to log
+     */
     private record Proposal(
             HostedPartition partition,
             LeaderEffect.AlterIsr<LeaderHost.Ticket> wanted,
@@ -58,11 +62,11 @@ final class IsrProposals {
     }
 
     /**
-     * Sends the proposals of this turn.
+     * Sends the ISR changes that were proposed since the last call to the controller.
      *
-     * @param leaders receive the responses
+     * @param leaders gets the result of each change
      * @param brokerEpoch this node's broker epoch
-     * @param afterAnswer runs on the shard's thread after the leaders' state machines have got their responses
+     * @param afterAnswer runs on the shard's thread after all results were delivered
      */
     void flush(LeaderHost leaders, long brokerEpoch, Runnable afterAnswer) {
         if (proposals.isEmpty()) {

@@ -18,12 +18,15 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the {@link io.tailrace.cluster.replication.LeaderReplica} of each partition that a shard leads, and performs its effects.
+ * Runs the {@link io.tailrace.cluster.replication.LeaderReplica} of each partition that a shard leads, and performs its
+ * effects.
  *
- * <p>An append request starts here. Each part goes to the leader of its partition, which decides when it is acknowledged or rejected. The
- * reply leaves when all parts are decided. Batches are only staged here; {@link GroupCommit} writes and syncs them at the end of the turn.
+ * <p>An append request starts here. The batches for each partition go to that partition's leader state machine, which
+ * decides when they are acknowledged or rejected. The reply is sent when all partitions have a result. Batches are only
+ * appended in memory here; {@link GroupCommit} writes and syncs them after the shard has handled its queued requests.
  *
- * <p>Events that an effect causes wait until the current step is done, as {@link io.tailrace.cluster.machine.Machine} requires.
+ * <p>Events that an effect causes wait until the current step is done, as {@link io.tailrace.cluster.machine.Machine}
+ * requires.
  */
 final class LeaderHost {
 
@@ -84,7 +87,10 @@ final class LeaderHost {
         }
     }
 
-    /** Replies to requests with acks=0, which releases their buffers. Call this only after the batches of the turn are written. */
+    /**
+     * Replies to the appends with acks=0, which lets their senders release the buffers. Call this only after their
+     * batches were written to the log files.
+     */
     void answerUnacknowledged() {
         unacknowledged.forEach(PendingAppend::reply);
         unacknowledged.clear();
@@ -106,7 +112,10 @@ final class LeaderHost {
         }
     }
 
-    /** Call this when the log has grown or its start has advanced. Followers then have records to copy or to delete. */
+    /**
+     * Wakes the followers that wait at this partition. Call this when the log has grown or its start offset has
+     * advanced, because they then have records to copy or to delete.
+     */
     void onLogChanged(HostedPartition partition, long nowMs) {
         reads.onWritten(partition);
         if (partition.leader().hasFollowerAtEnd()) {
@@ -128,7 +137,7 @@ final class LeaderHost {
                 case LeaderEffect.AdvanceHighWatermark<Ticket> advance ->
                     reads.onVisible(partition, partition.becameVisible(before, advance.highWatermark()));
                 case LeaderEffect.AlterIsr<Ticket> alter -> proposals.add(partition, alter, nowMs);
-                case LeaderEffect.Answer<Ticket> answer -> reads.onNews(partition, answer);
+                case LeaderEffect.Answer<Ticket> answer -> reads.onNewData(partition, answer);
             }
         }
     }
@@ -138,9 +147,9 @@ final class LeaderHost {
         Append request = ticket.append.request;
         Append.Part part = request.parts().get(ticket.part);
         if (partition.isMirrored() || request.origin() == Append.Origin.MIRROR) {
-            Append.Result kept = MirroredLogs.keepsOut(partition, request, part, nowMs);
-            if (kept != null) {
-                refuse(ticket, kept, nowMs);
+            Append.Result rejection = MirroredLogs.rejection(partition, request, part, nowMs);
+            if (rejection != null) {
+                refuse(ticket, rejection, nowMs);
                 return;
             }
         }
@@ -173,7 +182,7 @@ final class LeaderHost {
                 windows.appended(partition.leader(), appended.baseOffset(), appended.endOffset(), bytes, nowMs);
                 if (origin == AppendOrigin.CLIENT) {
                     order.accepted(part);
-                    partition.wrote(appended.endOffset() - appended.baseOffset(), bytes);
+                    partition.countProduced(appended.endOffset() - appended.baseOffset(), bytes);
                 }
                 ticket.staged(appended.baseOffset(), appended.logAppendTimeMs(), partition.startOffset());
                 step(partition, new LeaderEvent.Staged<>(ticket, request.acks(), appended.endOffset()), nowMs);
@@ -214,7 +223,10 @@ final class LeaderHost {
         return new Append.Result(rejected.error(), -1, -1, logStartOffset, records, message);
     }
 
-    /** The handle by which the leader's state machine refers to one part of an append request. Compared by identity. */
+    /**
+     * The handle by which a leader's state machine refers to one partition's batches within an append request. Compared
+     * by identity.
+     */
     static final class Ticket {
 
         private final PendingAppend append;
@@ -227,7 +239,7 @@ final class LeaderHost {
             this.partition = partition;
         }
 
-        /** Stores the result that the producer gets if the leader acknowledges this part. */
+        /** Stores the result that the producer gets for this partition if the leader later acknowledges the batches. */
         private void staged(long baseOffset, long appendTimeMs, long logStartOffset) {
             append.results[part] =
                     new Append.Result(Errors.NONE, baseOffset, appendTimeMs, logStartOffset, List.of(), null);
@@ -241,14 +253,17 @@ final class LeaderHost {
         private final Append request;
         private final Append.Result[] results;
 
-        /** Null for a part that was rejected before it reached a leader. */
+        /**
+         * The handle for each partition of the request. An entry is null if the partition was rejected before it
+         * reached a leader's state machine.
+         */
         private final @Nullable Ticket[] tickets;
 
         private int undecided;
 
         /**
-         * True if the reply is sent as soon as the last part has its result. False while the parts are still being
-         * dispatched, and after the deadline.
+         * True if the reply must be sent as soon as the last partition has its result. False while the request's
+         * partitions are still being dispatched, and after its deadline.
          */
         private boolean waiting;
 

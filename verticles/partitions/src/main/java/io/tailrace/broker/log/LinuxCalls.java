@@ -41,7 +41,10 @@ final class LinuxCalls implements FileSystemSync.Kernel {
     private final MethodHandle advise;
     private final FileChannel meminfo;
 
-    /** Holds the linked calls. Linking takes a moment, so the first use starts it on another thread. */
+    /**
+     * A lazy holder for the native functions. Linking them takes a moment, so the first use starts that on another
+     * thread.
+     */
     private static final class Linked {
         static final CompletableFuture<Optional<LinuxCalls>> CALLS = CompletableFuture.supplyAsync(LinuxCalls::link);
     }
@@ -60,17 +63,26 @@ final class LinuxCalls implements FileSystemSync.Kernel {
         meminfo = FileChannel.open(Path.of("/proc/meminfo"));
     }
 
-    /** Returns the calls, or empty if they are not linked yet or not available on this platform. */
+    /**
+     * Returns the instance that makes the system calls, or empty if the native functions are not linked yet or not
+     * available on this platform.
+     */
     static Optional<LinuxCalls> get() {
         return Linked.CALLS.getNow(Optional.empty());
     }
 
-    /** Releases the pages if the calls are linked. */
+    /**
+     * Asks the kernel to evict a range of a file from the page cache. Does nothing if the native functions are not
+     * available.
+     */
     static void releasePages(FileChannel file, long position, long bytes) {
         get().ifPresent(linux -> linux.release(file, position, bytes));
     }
 
-    /** Starts reading the pages if the calls are linked. */
+    /**
+     * Asks the kernel to start reading a range of a file into the page cache. Does nothing if the native functions are
+     * not available.
+     */
     static void readPages(FileChannel file, long position, long bytes) {
         get().ifPresent(linux -> linux.advise(file, position, bytes, POSIX_FADV_WILLNEED));
     }
@@ -131,7 +143,8 @@ final class LinuxCalls implements FileSystemSync.Kernel {
     @Override
     public int syncFileSystem(FileChannel file) {
         try {
-            // On Linux the captured state is the errno alone.
+            // The native call writes its "captured call state" into this buffer. On Linux, that state consists only of
+            // errno.
             ByteBuffer state = ByteBuffer.allocateDirect(Integer.BYTES).order(ByteOrder.nativeOrder());
             return (int) syncfs.invokeExact((Buffer) state, number(file)) == 0 ? 0 : state.getInt(0);
         } catch (Throwable e) {

@@ -36,13 +36,14 @@ import org.slf4j.LoggerFactory;
  * Keeps a replica that has lost records from leading, if another replica still has them.
  *
  * <p>After all replicas have crashed, the controller elects the last one that returns, and knows nothing about its log.
- * Recovery may have cut that log at a damaged batch, which looks like a torn write, or the disk may be new. The followers
- * would then truncate acknowledged records.
+ * Recovery may have cut that log at a damaged batch, which looks like a torn write, or the disk may be new. The
+ * followers would then truncate acknowledged records.
  *
- * <p>So a node that is elected as the only in-sync replica, and has not been in sync since it started, first compares its
- * log with those of the active replicas. If one continues its log, the node adds that replica to the ISR and then leaves
- * the ISR itself. This is safe even if nothing was lost, because the successor has every record of this node. A log that
- * differs is never preferred: its records may be of a higher epoch and yet uncommitted.
+ * <p>So a node that is elected as the only in-sync replica, and has not been in sync since it started, first compares
+ * its log with those of the active replicas. If another replica has all of its records and more, the node adds that
+ * replica to the ISR and then leaves the ISR itself. This is safe even if nothing was lost, because the successor has
+ * every record of this node. A log that has diverged is never preferred, because its records may be uncommitted even if
+ * their epoch is higher.
  *
  * <p>Confined to the shard's thread. One round of requests is in flight at a time.
  */
@@ -50,12 +51,15 @@ final class LogComparisons {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogComparisons.class);
 
-    /** After this time a node leads without the response of an active replica. Earlier releases never respond. */
+    /**
+     * The maximum time that a newly elected leader waits for the other active replicas to compare their logs with its
+     * own. After that it leads anyway, because nodes of earlier releases never respond.
+     */
     private static final long MAX_WAIT_MS = 20_000;
 
     /**
-     * How long to retry a node that has no handler on the event bus. It may have just started; after this time it
-     * counts as gone.
+     * How long a new leader keeps retrying a log comparison with a node that has no handler on the event bus. That node
+     * may have just started; after this time it is assumed to be down.
      */
     private static final long MAX_UNSERVED_MS = 500;
 
@@ -63,25 +67,29 @@ final class LogComparisons {
     private static final long RETRY_MS = 50;
 
     /**
-     * The most partitions in one round of comparisons. It is limited because a follower may have to recover each log.
+     * The maximum number of partitions whose logs are compared in one round of requests. It is limited because the
+     * other replica may have to recover each of these logs first.
      */
     private static final int MAX_PARTITIONS = 500;
 
     private static final Comparator<Map.Entry<Integer, CompareLogs.Result>> BY_LENGTH = Map.Entry.comparingByValue(
             Comparator.comparingInt(CompareLogs.Result::lastEpoch).thenComparingLong(CompareLogs.Result::endOffset));
 
-    /** A partition that this node is to lead. */
+    /**
+     * A partition for which this node was elected, but which it does not lead until it has compared its log with the
+     * other replicas'.
+     */
     private static final class Election {
         final HostedPartition partition;
         final long startMs = SteadyClock.nowMs();
         ReplicaSet replicas;
 
-        /** The responses of the current round, by node. */
+        /** The result of comparing this node's log with each other replica in the current round, by node id. */
         final Map<Integer, CompareLogs.Result> results = new TreeMap<>();
 
         /**
-         * The ISR change that adds the successor, or null. While it is set, the controller may still accept it, so this
-         * node must not lead.
+         * The pending ISR change that adds a replica with a longer log, so that it can take over; null if there is
+         * none. While it is set, the controller may still accept it, so this node must not start to lead.
          */
         @Nullable
         IsrChange proposal;
@@ -103,8 +111,8 @@ final class LogComparisons {
     private boolean isClosed;
 
     /**
-     * @param lead makes this node the leader
-     * @param afterRound ends the shard's turn
+     * @param lead makes this node the leader of a partition
+     * @param afterRound lets the shard finish its pending work and send replies, after a round of comparisons
      */
     LogComparisons(
             Vertx vertx,
@@ -121,7 +129,11 @@ final class LogComparisons {
         this.afterRound = afterRound;
     }
 
-    /** Returns true if the node must not lead yet. It then leads later, or hands the partition over. */
+    /**
+     * Returns true if this newly elected node must first compare its log with the other replicas', and starts that
+     * comparison. Depending on the result, the node later leads the partition or hands it over to a replica with a
+     * longer log.
+     */
     boolean delays(HostedPartition partition, ReplicaSet replicas) {
         if (elections.containsKey(partition)) {
             return update(partition, replicas);
@@ -136,7 +148,10 @@ final class LogComparisons {
         return true;
     }
 
-    /** Returns true if the election of the partition is delayed. */
+    /**
+     * Updates the replica set of a partition whose leadership is waiting for a log comparison. Returns false if the
+     * partition has no such comparison running.
+     */
     boolean update(HostedPartition partition, ReplicaSet replicas) {
         Election election = elections.get(partition);
         if (election == null) {
@@ -149,7 +164,7 @@ final class LogComparisons {
         return true;
     }
 
-    /** Forgets a partition that this node is no longer to lead. */
+    /** Cancels the log comparison of a partition, because this node is no longer its elected leader. */
     void cancel(HostedPartition partition) {
         elections.remove(partition);
     }
@@ -174,7 +189,8 @@ final class LogComparisons {
 
     private void runRound() {
         List<Election> round = elections.values().stream().limit(MAX_PARTITIONS).toList();
-        round.forEach(election -> elections.put(election.partition, elections.remove(election.partition))); // requeue
+        // move to the end of the queue
+        round.forEach(election -> elections.put(election.partition, elections.remove(election.partition)));
         compare(round)
                 .compose(compared -> propose(round))
                 .compose(proposed -> leaveIsr(round))
@@ -305,8 +321,8 @@ final class LogComparisons {
     }
 
     /**
-     * Asks the controller to add the successors to the ISRs. Each round repeats a proposal until the cluster image
-     * shows its result, or the successor is no longer eligible.
+     * Asks the controller to add each replica that has a longer log to its partition's ISR. Each round repeats a
+     * request until the metadata shows its result, or that replica is no longer eligible.
      */
     private Future<?> propose(List<Election> round) {
         List<Election> proposing = round.stream()
@@ -328,8 +344,8 @@ final class LogComparisons {
     }
 
     /**
-     * Removes this node from each ISR that now contains a successor, so that the controller elects the successor. If
-     * the request is lost, the next round repeats it.
+     * Removes this node from each ISR that a replica with a longer log has now joined, so that the controller elects
+     * that replica. If the request is lost, the next round repeats it.
      */
     private Future<?> leaveIsr(List<Election> round) {
         List<FailedReplica> replaced = round.stream()

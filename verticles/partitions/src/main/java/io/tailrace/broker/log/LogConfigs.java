@@ -41,8 +41,8 @@ final class LogConfigs {
     }
 
     /**
-     * Returns true if the topic's logs use its local retention. On a node without a remote store, they use the total
-     * retention.
+     * Returns true if the topic uses tiered storage and this node has a remote store. Its logs then apply
+     * {@code local.retention.*}; otherwise they apply the total retention.
      */
     boolean isTiered(TopicImage topic) {
         return hasRemoteStore && RemoteImage.isTiered(topic);

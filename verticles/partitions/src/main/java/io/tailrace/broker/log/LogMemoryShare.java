@@ -19,7 +19,11 @@ public final class LogMemoryShare {
 
     private LogMemoryShare() {}
 
-    /** @param shards the number of shards on the node, at least 1 */
+    /**
+     * Returns the number of logs that each shard may keep in memory.
+     *
+     * @param shards the number of shards on the node, at least 1
+     */
     public static int ofShard(int shards) {
         return ofShard(Runtime.getRuntime().maxMemory(), shards);
     }

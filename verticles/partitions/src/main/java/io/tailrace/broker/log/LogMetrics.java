@@ -9,15 +9,19 @@ public interface LogMetrics {
     /** Reports the duration of a group commit's sync. */
     default void synced(long nanos) {}
 
-    /** Reports that one partition's part of a produce request was appended. */
+    /** Reports that the batches of a produce request for one partition were appended. */
     default void appended(int recordBytes) {}
 
     /**
-     * Reports that producers waited until a replica had confirmed earlier records. The id may be {@link #LOCAL_DISK}.
+     * Reports the time for which producers were held back, because a replica had too many unconfirmed bytes.
+     * {@code replicaId} is a node id, or {@link #LOCAL_DISK} for this node's own syncs.
      */
     default void delayed(int replicaId, long millis) {}
 
-    /** Producers disconnected while this many of their requests waited for back-pressure. */
+    /**
+     * Reports the number of produce requests that were dropped because their connection closed while they were held
+     * back by back-pressure.
+     */
     default void cancelled(int requests) {}
 
     /** Called about every two seconds by each shard. */

@@ -44,7 +44,11 @@ final class Lookups {
         return new ListOffsets.Reply(results);
     }
 
-    /** @param place the index of the part in its request */
+    /**
+     * Looks up the offset for one partition of a ListOffsets request.
+     *
+     * @param place the index of the partition in the request
+     */
     ListOffsets.Result offset(ListOffsets.Part part, Isolation isolation, int place, long nowMs) {
         partitions.shardLog().makeRoom(place);
         HostedPartition partition = partitions.find(part.partition(), nowMs);
@@ -59,7 +63,11 @@ final class Lookups {
                 : ListOffsets.Result.refused(error);
     }
 
-    /** Returns the result for a partition without a log. If {@code absence} is NONE, it was never written. */
+    /**
+     * Returns the ListOffsets result for a partition that has no log here.
+     *
+     * @param absence the error for the client, or NONE if this node leads the partition and it is simply empty
+     */
     private ListOffsets.Result absent(ListOffsets.Part part, Errors absence) {
         long timestamp = part.timestamp();
         if (absence != Errors.NONE) {
@@ -81,8 +89,8 @@ final class Lookups {
     }
 
     /**
-     * Returns true if the ListOffsets timestamp is a real time, or a special value that finds no offset in an empty
-     * log.
+     * Returns true if the timestamp of a ListOffsets request is a real time, or one of the supported special values
+     * that find no offset in an empty log: max timestamp, or a position in tiered storage.
      */
     private static boolean isKnown(long timestamp) {
         return isSearch(timestamp) || isTiered(timestamp);
@@ -168,7 +176,10 @@ final class Lookups {
         return new FindEpochEnds.Reply(results);
     }
 
-    /** Returns the epoch end for a partition that is not open. One that was never written counts as an empty log. */
+    /**
+     * Returns the end offset of a leader epoch for a partition that has no log here. If this node leads it and nothing
+     * was ever written to it, it counts as an empty log.
+     */
     private FindEpochEnds.Result absent(FindEpochEnds.Part part, Errors absence) {
         boolean isKnown = part.epoch() >= 0 && part.epoch() <= partitions.leaderEpoch(part.partition());
         return absence == Errors.NONE && isKnown
@@ -190,7 +201,11 @@ final class Lookups {
         }
     }
 
-    /** Rejects partitions that this node does not lead yet. Otherwise a later append could succeed with an unverified transaction. */
+    /**
+     * Starts the verification of transactional batches (KIP-890). A partition that this node does not lead yet gets an
+     * error. If it were skipped instead, the node might become the leader in time for the append, and accept an
+     * unverified transaction.
+     */
     BeginVerification.Reply beginVerification(BeginVerification request, long nowMs) {
         List<BeginVerification.Start> starts = new ArrayList<>(request.parts().size());
         for (BeginVerification.Part part : request.parts()) {

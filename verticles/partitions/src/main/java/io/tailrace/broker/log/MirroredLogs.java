@@ -22,9 +22,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The special rules for a partition that mirrors another cluster.
  *
- * <p>Its leader records no epoch of its own in the log. Every replica thus holds a prefix of the source's log with the
- * source's epochs, and followers find divergence by these. A follower that has led before may know an epoch that its
- * leader has not copied yet.
+ * <p>The leader of such a partition does not start epochs of its own in the log. So every replica holds a prefix of the
+ * source's log, with the source's leader epochs, and followers detect divergence by those. A follower that was the
+ * leader before may have a source epoch that the current leader has not copied yet.
  */
 final class MirroredLogs {
     private static final Logger LOG = LoggerFactory.getLogger(MirroredLogs.class);
@@ -39,8 +39,8 @@ final class MirroredLogs {
             "The topic is being restored from a backup. It accepts writes when the restore is complete.");
 
     /**
-     * The result of the mirror's write when the disk is nearly full. The log would accept these batches like a
-     * follower's, and use up the space reserved for the followers of other partitions.
+     * The error for the mirror's appends when the disk is nearly full. The log itself would accept them, as it accepts
+     * replicated batches, and they would use up the space that is reserved for the followers of other partitions.
      */
     private static final Append.Result NO_ROOM =
             Append.Result.refused(Errors.KAFKA_STORAGE_ERROR, "less than log.dir.min.free.bytes is free");
@@ -48,18 +48,18 @@ final class MirroredLogs {
     private MirroredLogs() {}
 
     /**
-     * Checks an append that comes from the mirror or goes to a mirrored partition. Returns its result if it must not
-     * reach the log, or else null.
+     * Checks an append that comes from the mirror, or that goes to a mirrored partition. Returns null if the batches
+     * may be appended. Otherwise returns the result to send instead.
      */
-    static Append.@Nullable Result keepsOut(HostedPartition partition, Append request, Append.Part part, long nowMs) {
+    static Append.@Nullable Result rejection(HostedPartition partition, Append request, Append.Part part, long nowMs) {
         if (request.origin() == Append.Origin.MIRROR) {
             if (!partition.isMirrored()) {
                 return Append.Result.refused(Errors.FENCED_LEADER_EPOCH);
             }
             return partition.log().hasRoomForProducers(nowMs) ? null : NO_ROOM;
         }
-        // Acknowledge transaction markers without writing them. A local transaction has no records here, but must be
-        // able to end.
+        // Acknowledge a transaction marker without writing it. A local transaction cannot have records in a mirrored
+        // partition, but it may have added the partition, and must be able to end.
         RecordBatchView batch = new RecordBatchView().over(part.records());
         boolean isMarker = request.origin() == Append.Origin.COORDINATOR && batch.next() && batch.isControl();
         if (isMarker) {
@@ -69,8 +69,9 @@ final class MirroredLogs {
     }
 
     /**
-     * Returns the end of the fetcher's last epoch. A replica that knows a newer epoch than this log is told to
-     * truncate, not to discard its whole log.
+     * Returns where the fetcher's last epoch ends in this log, for the divergence check. In a mirrored partition, the
+     * fetcher may have a newer source epoch than this log. It then gets the end of this log's latest epoch, so that it
+     * truncates instead of discarding its whole log.
      */
     static EpochEnd endForFetch(HostedPartition partition, Read.Part part) {
         PartitionLog log = partition.log();
@@ -81,8 +82,9 @@ final class MirroredLogs {
     }
 
     /**
-     * Returns the end of an epoch for a consumer, which may come from the source with a position that is not copied
-     * yet.
+     * Returns the end offset of a leader epoch, for a consumer that validates its position. In a mirrored partition the
+     * latest epoch and later ones have no end, because a consumer that comes from the source cluster may be ahead of
+     * the copy.
      */
     static EpochEnd endForConsumer(HostedPartition partition, int epoch) {
         return partition.isMirrored() && epoch >= Math.max(0, partition.log().latestEpoch())

@@ -23,7 +23,10 @@ public final class MovePace {
         this.nodeId = nodeId;
     }
 
-    /** Returns the time at which the next piece may be copied, which may be {@code nowMs}. */
+    /**
+     * Returns the time at which the throttle allows the next chunk of a log to be copied to another directory. Returns
+     * {@code nowMs} if it may be copied now.
+     */
     synchronized long openAtMs(ClusterImage image, long nowMs) {
         String own = image.configs(ConfigTarget.broker(nodeId)).get(RATE);
         String rate =
@@ -39,7 +42,10 @@ public final class MovePace {
         return bucket.openAtMs(nowMs);
     }
 
-    /** Returns the size of a piece, which is at most the bytes of one second. */
+    /**
+     * Returns the size of the chunks in which logs are copied between directories. With a throttle, it is at most the
+     * bytes of one second.
+     */
     synchronized long pieceBytes() {
         return pieceBytes;
     }

@@ -10,17 +10,17 @@ import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Lets requests for offsets wait while a new leader learns its high watermark from its followers. Some clients, such as
- * Sarama, report OFFSET_NOT_AVAILABLE to their application.
+ * Makes ListOffsets requests wait while a new leader learns its high watermark from its followers, instead of returning
+ * OFFSET_NOT_AVAILABLE. Some clients, such as Sarama, pass that error on to the application.
  *
- * <p>A request waits only shortly after an election in this shard. So a partition that lacks followers does not delay every
- * request.
+ * <p>Requests wait only for a short time after this shard has become the leader of a partition. So a partition whose
+ * followers are down does not delay every request.
  */
 final class OffsetLookups {
 
     /**
-     * How long after an election requests may wait. It allows for followers that fetched too early and retry after 200
-     * ms.
+     * How long after an election ListOffsets requests may wait for the new leader's high watermark. It leaves time for
+     * followers that fetched before the leader was ready, and retry after 200 ms.
      */
     private static final long AFTER_ELECTION_MS = 1_000;
 

@@ -20,7 +20,11 @@ public final class OpenFileShare {
 
     private OpenFileShare() {}
 
-    /** @param shards the number of shards on the node, at least 1 */
+    /**
+     * Returns the number of files that each shard may keep open.
+     *
+     * @param shards the number of shards on the node, at least 1
+     */
     public static int ofShard(int shards) {
         long limit = ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
                 ? system.getMaxFileDescriptorCount()

@@ -39,7 +39,11 @@ public final class OverloadMonitor {
         }
     }
 
-    /** @param reason a clause for the log and the console */
+    /**
+     * The diagnosis of an overloaded node.
+     *
+     * @param reason the cause as a phrase, for log messages and the console
+     */
     public record Overload(Cause cause, String reason) {}
 
     private final DoubleSupplier cpuLoad;
@@ -80,7 +84,9 @@ public final class OverloadMonitor {
         long elapsedMs = nowMs - intervalStartMs;
         if (!isSamplingCpu && !delayMsByReplica.isEmpty()) {
             isSamplingCpu = true;
-            double unused = cpuLoad.getAsDouble(); // starts the CPU measurement, only once producers wait
+            // The first reading only starts the CPU measurement. It is taken once producers have to wait, so that an
+            // idle node does not measure.
+            double unused = cpuLoad.getAsDouble();
             return;
         }
         if (elapsedMs < INTERVAL_MS) {
@@ -118,8 +124,9 @@ public final class OverloadMonitor {
                 .filter(entry -> entry.getValue() >= DOMINANT * delayMs)
                 .map(Map.Entry::getKey)
                 .findAny();
-        // Blame the disks if the local one is busy, even if one follower causes most of the waiting. Among equal nodes
-        // the marginally slowest one collects the whole backlog, and all replicas write the same records.
+        // If the local disk is busy, blame the disks even if one follower causes most of the waiting. All replicas
+        // write the same records, so their disks are probably as busy, and whichever is marginally slowest causes
+        // nearly all the waiting.
         if (2 * syncNanos / 1_000_000 >= elapsedMs || slowest.equals(Optional.of(LogMetrics.LOCAL_DISK))) {
             return new Overload(Cause.DISK, "the disks write no faster");
         }

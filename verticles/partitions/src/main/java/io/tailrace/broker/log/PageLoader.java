@@ -14,11 +14,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that loads records into the page cache for a shard's reads, so that the shard never waits for the disk.
- * Reads take turns in small steps, so a sync queues behind one step at most, and a short read does not wait for a long
- * one.
+ * The thread that loads records into the page cache for a shard's reads, so that the shard never waits for the disk. It
+ * loads in small steps, and alternates between the waiting reads. So a sync waits for the disk behind one step at most,
+ * and a short read does not wait for a long one.
  *
- * <p>While the node has syncs to do, the thread pauses after each step that had to wait ({@link SyncPriority}).
+ * <p>While the node is syncing writes, the thread pauses after each step that had to wait for the disk
+ * ({@link SyncPriority}).
  */
 final class PageLoader {
 
@@ -29,7 +30,10 @@ final class PageLoader {
     private final ScheduledExecutorService thread;
     private final SyncPriority priority;
 
-    /** The end of the current pause. Confined to the loader's thread. */
+    /**
+     * The time until which the loader pauses, to leave the disk to the syncs of producers. Confined to the loader's
+     * thread.
+     */
     private long pauseEndNanos = System.nanoTime();
 
     PageLoader(int shard, SyncPriority priority) {

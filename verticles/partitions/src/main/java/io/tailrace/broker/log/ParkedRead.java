@@ -15,12 +15,15 @@ final class ParkedRead extends DeadlineWheel.Deadline {
     private final @Nullable HostedPartition[] partitions;
 
     /** The fetch session of the reading follower. Null for other readers. */
-    private final @Nullable FollowerSession<ParkedReads.Kept> session;
+    private final @Nullable FollowerSession<ParkedReads.ParkedPosition> session;
 
-    /** The wait list of each partition. */
+    /** For each partition of this read, the list of reads that wait at that partition. */
     private final WaitList[] lists;
 
-    /** This read's index in each wait list; maintained by {@link WaitList}. */
+    /**
+     * This read's index in the wait list of each of its partitions. {@link WaitList} updates it, and it allows removal
+     * in constant time.
+     */
     private final int[] places;
 
     /**
@@ -33,7 +36,7 @@ final class ParkedRead extends DeadlineWheel.Deadline {
             Read request,
             @Nullable HostedPartition[] partitions,
             HostedPartitions unwritten,
-            @Nullable FollowerSession<ParkedReads.Kept> session) {
+            @Nullable FollowerSession<ParkedReads.ParkedPosition> session) {
         this.session = session;
         this.host = host;
         this.call = call;
@@ -58,7 +61,7 @@ final class ParkedRead extends DeadlineWheel.Deadline {
     }
 
     @Nullable
-    FollowerSession<ParkedReads.Kept> session() {
+    FollowerSession<ParkedReads.ParkedPosition> session() {
         return session;
     }
 

@@ -30,20 +30,23 @@ final class ParkedReads {
     private final boolean followersServe;
 
     /**
-     * A fetch position that a follower sent earlier in its session and that the leader has parked. It now needs a
-     * response.
+     * A follower's fetch position for one partition, which the leader has remembered since an earlier fetch of the
+     * session. The partition now has new data, so it must be in the next response.
      */
-    record Kept(HostedPartition partition, Read.Part part) {}
-
-    /** The parked reads by their gate, through which other shards can release them. */
-    private final Map<ReadGate, ParkedRead> byGate = new HashMap<>();
-
-    private final FollowerSessions<Kept> sessions = new FollowerSessions<>();
-    private final Map<FollowerSession<Kept>, ParkedRead> bySession = new HashMap<>();
+    record ParkedPosition(HostedPartition partition, Read.Part part) {}
 
     /**
-     * The fetch-session reads that have new data. They are answered at the end of the turn, because the turn may add
-     * more records.
+     * The waiting reads, keyed by the {@link ReadGate} of their fetch. When another shard has completed the same fetch,
+     * a {@link ReleaseRead} finds the read by this key.
+     */
+    private final Map<ReadGate, ParkedRead> byGate = new HashMap<>();
+
+    private final FollowerSessions<ParkedPosition> sessions = new FollowerSessions<>();
+    private final Map<FollowerSession<ParkedPosition>, ParkedRead> bySession = new HashMap<>();
+
+    /**
+     * The waiting fetches of followers' sessions that have new data. They are answered only after the shard has handled
+     * all queued requests, because those may add more records.
      */
     private final Set<ParkedRead> due = new LinkedHashSet<>();
 
@@ -57,21 +60,22 @@ final class ParkedReads {
 
     /** Returns a follower's fetch session, or null if it is unknown here. */
     @Nullable
-    FollowerSession<Kept> session(Read.Follower follower, FetchNumber fetch) {
+    FollowerSession<ParkedPosition> session(Read.Follower follower, FetchNumber fetch) {
         return sessions.fetched(follower.nodeId(), follower.brokerEpoch(), fetch);
     }
 
     /**
-     * Queues a response for a fetch position that a follower sent earlier in its session. It is sent with the session's
-     * waiting read, or with the next one.
+     * Adds a partition to the next response of a follower's fetch session, because it has new data since the follower
+     * sent its fetch position. If a fetch of that session is waiting, it will be answered.
      */
-    void onNews(HostedPartition partition, LeaderEffect.Answer<?> answer) {
-        FollowerSession<Kept> session = sessions.of(answer.followerId());
+    void onNewData(HostedPartition partition, LeaderEffect.Answer<?> answer) {
+        FollowerSession<ParkedPosition> session = sessions.of(answer.followerId());
         if (session == null || session != answer.session()) {
-            return; // the follower sends all positions in its new session
+            // The follower has started a new session, in which it requests all partitions again.
+            return;
         }
         FetchPosition position = answer.position();
-        session.add(new Kept(
+        session.add(new ParkedPosition(
                 partition,
                 new Read.Part(
                         partition.key(),
@@ -87,7 +91,7 @@ final class ParkedReads {
         }
     }
 
-    /** Answers the followers that have got new data in this turn. */
+    /** Answers the waiting fetches of followers whose partitions have got new data since the last call. */
     void endTurn() {
         while (!due.isEmpty()) {
             ParkedRead parked = due.iterator().next();
@@ -115,7 +119,7 @@ final class ParkedReads {
         parked.unpark();
         byGate.remove(parked.request().gate());
         deadlines.cancel(parked);
-        FollowerSession<Kept> session = parked.session();
+        FollowerSession<ParkedPosition> session = parked.session();
         if (session == null) {
             reader.answer(parked.call(), parked.request(), parked.partitions());
             return;
@@ -124,9 +128,9 @@ final class ParkedReads {
         due.remove(parked);
         List<@Nullable HostedPartition> partitions = new ArrayList<>(Arrays.asList(parked.partitions()));
         List<Read.Part> parts = new ArrayList<>(parked.request().parts());
-        for (Kept kept : session.takeAnswerable()) {
-            partitions.add(kept.partition());
-            parts.add(kept.part());
+        for (ParkedPosition position : session.takeAnswerable()) {
+            partitions.add(position.partition());
+            parts.add(position.part());
         }
         @Nullable HostedPartition[] all = partitions.toArray(new HostedPartition[0]);
         reader.answer(parked.call(), parked.request().of(parts), all);
@@ -140,7 +144,10 @@ final class ParkedReads {
         replies.reply(call, ReleaseRead.Reply.DONE);
     }
 
-    /** Call this when {@code bytes} more have become visible to the partition's readers. */
+    /**
+     * Answers the waiting reads that now have enough data. Call this when the high watermark has advanced, and
+     * {@code bytes} more have become readable.
+     */
     void onVisible(HostedPartition partition, long bytes) {
         WaitList waiting = partition.readers();
         boolean stableMoved = waiting.size() > 0 && partition.stableOffsetMoved();
@@ -157,7 +164,8 @@ final class ParkedReads {
             if (sees && request.isolation() == Isolation.LOG_END) {
                 answerFollower(parked);
             } else if (sees && request.gate().add(bytes)) {
-                complete(parked); // an already visited read moves into this index
+                // This removes the read from the list. The last read takes its index, and has been visited already.
+                complete(parked);
             }
         }
     }

@@ -48,11 +48,13 @@ import org.slf4j.LoggerFactory;
 /**
  * One shard: a thread that owns the logs of all partitions that hash to it.
  *
- * <p><b>The turn.</b> Requests are queued, and the first one schedules a turn. The turn takes all queued requests: it stages
- * their batches, writes them with one call per partition, and starts the sync. Replies leave together at its end. The busier the
- * shard, the larger its turns, and the less a request costs.
+ * <p>The shard works in <em>turns</em>. Requests are queued, and the first one schedules a turn. The turn handles all
+ * queued requests: it appends their batches in memory, writes them with one call per partition, and starts the sync.
+ * The replies are sent together at its end. The busier the shard is, the larger its turns are, and the less each
+ * request costs.
  *
- * <p>Deploy with {@link #options}: a worker context with one thread. Files may block it; event loops never wait for it.
+ * <p>Deploy it with {@link #options}, which gives it a worker context with one thread. File I/O may block that thread;
+ * event loops never wait for it.
  */
 public final class PartitionLogVerticle extends VerticleBase {
 
@@ -187,7 +189,7 @@ public final class PartitionLogVerticle extends VerticleBase {
             ports.meters().tick();
             idleTurn();
             moves.step();
-            failures.look(partitions);
+            failures.check(partitions);
         });
         ports.metadata().onChange(image -> {
             if (!stopping) {
@@ -206,7 +208,7 @@ public final class PartitionLogVerticle extends VerticleBase {
     /** Reports an offline log to the controller at once, so that another node becomes its leader. */
     private void onLogLost(boolean wasLast) {
         ports.onLogLost().run();
-        failures.look(partitions);
+        failures.check(partitions);
         if (wasLast) {
             ports.onBroken().accept(new IllegalStateException("no log directory is left"));
         }
@@ -224,7 +226,10 @@ public final class PartitionLogVerticle extends VerticleBase {
         }
     }
 
-    /** Applies only the newest of several images that arrive in a row. */
+    /**
+     * Schedules the update to the newest cluster metadata. If several images arrive before it runs, only the last one
+     * is applied.
+     */
     private void scheduleImage() {
         if (!imageScheduled && !stopping) {
             imageScheduled = true;
@@ -241,10 +246,14 @@ public final class PartitionLogVerticle extends VerticleBase {
     private void turn() {
         turnScheduled = false;
         if (queue.isEmpty() || (commit.isSyncing() && isCrowded())) {
-            return; // the stop has emptied the queue, or the end of the sync schedules the next turn
+            // Either the shutdown has emptied the queue, or too many logs are in memory. In that case the requests wait
+            // until the running sync ends, which schedules another turn.
+            return;
         }
         long nowMs = System.currentTimeMillis();
-        partitions.onImage(nowMs); // the handlers may have seen a newer image than this shard
+        // Apply the newest metadata first: the API handlers that sent these requests may have seen a newer image than
+        // this shard.
+        partitions.onImage(nowMs);
         boolean isFirst = true;
         for (int left = queue.size(); left > 0 && (isFirst || !isCrowded()); left--) {
             isFirst = false;
@@ -262,16 +271,22 @@ public final class PartitionLogVerticle extends VerticleBase {
             }
         }
         endTurn(nowMs);
-        goOn();
+        scheduleRemaining();
     }
 
-    /** Returns true if too many logs are in memory. The turn then ends early, so that logs can be written and unloaded. */
+    /**
+     * Returns true if too many logs are loaded in memory. The shard then stops taking queued requests until it has
+     * written and unloaded some logs.
+     */
     private boolean isCrowded() {
         return !stopping && partitions.shardLog().isCrowded();
     }
 
-    /** Schedules a turn for the remaining requests, unless the end of the sync will do that. */
-    private void goOn() {
+    /**
+     * Schedules the handling of the requests that are still queued. If too many logs are in memory and a sync is
+     * running, the end of that sync does it instead.
+     */
+    private void scheduleRemaining() {
         if (!queue.isEmpty() && !(commit.isSyncing() && isCrowded())) {
             scheduleTurn();
         }
@@ -297,27 +312,30 @@ public final class PartitionLogVerticle extends VerticleBase {
             case FindCleanable find -> replies.reply(call, cleanables.find(find, nowMs));
             case FoundCorrupt found -> {
                 partitions.foundCorrupt(found.partition(), nowMs);
-                failures.look(partitions);
+                failures.check(partitions);
                 replies.reply(call, FoundCorrupt.Reply.DONE);
             }
             case AlignMirrored align -> replies.reply(call, MirroredLogs.align(align, partitions, leaders, nowMs));
             case MoveLogs move -> replies.reply(call, moves.move(move, nowMs));
-            case SwapInCleaned cleaned -> replies.reply(call, cleanables.takeIn(cleaned));
+            case SwapInCleaned cleaned -> replies.reply(call, cleanables.swapIn(cleaned));
         }
     }
 
-    /** Ends each task that ran on this thread. The order of the steps matters. */
+    /**
+     * Writes the pending batches and sends the replies that are ready. Every task on the shard's thread ends with this
+     * call. The order of the steps matters.
+     */
     private void endTurn(long nowMs) {
-        // 1. Stage the waiting appends that have room, write all batches and start their sync. Step 2 needs them in the
-        // files.
+        // 1. Append the requests that back-pressure now lets through, write all pending batches to the files, and start
+        // their sync. Step 2 relies on the batches being written.
         backPressure.drain(nowMs);
         commit.endTurn(queue.isEmpty() && backPressure.isEmpty() && !followers.isPipelining(), nowMs, this::afterSync);
 
-        // 2. Decide all replies that the write or the last sync has made possible.
+        // 2. Queue all replies that this write or the last sync has made possible.
         parked.endTurn();
         leaders.answerUnacknowledged();
         followers.answer(partitions, nowMs);
-        deletions.look();
+        deletions.check();
         proposals.flush(leaders, partitions.brokerEpoch(), () -> endTurn(System.currentTimeMillis()));
 
         // 3. Send the replies, and set the timer for the requests that still wait.
@@ -325,16 +343,19 @@ public final class PartitionLogVerticle extends VerticleBase {
         setAlarm();
 
         // 4. Do the slow work last, so that it delays no reply: unload idle logs, and sync on this thread.
-        partitions.rest(nowMs);
+        partitions.unloadIdleLogs(nowMs);
         commit.syncInPlace();
     }
 
     private void afterSync() {
         endTurn(System.currentTimeMillis());
-        goOn();
+        scheduleRemaining();
     }
 
-    /** Syncs logs whose flush interval has passed, or that a crash left unsynced. */
+    /**
+     * Syncs logs without a request to trigger it: those whose flush interval has passed, and those that a crash has
+     * left unsynced.
+     */
     private void idleTurn() {
         long nowMs = System.currentTimeMillis();
         commit.endIdleTurn(nowMs, this::afterSync);

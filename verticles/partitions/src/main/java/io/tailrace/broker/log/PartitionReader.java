@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
 final class PartitionReader {
 
     /**
-     * Each partition in a response to a follower counts as at least this size. Otherwise a response of tiny batches would
-     * make the follower load tens of thousands of logs at once.
+     * Each partition with records in a response to a follower uses up at least this much of the response's size limit.
+     * Otherwise a response of tiny batches could make the follower load tens of thousands of logs at once.
      */
-    private static final int LEAST_BYTES_OF_COPY = 1_024;
+    private static final int MIN_FOLLOWER_PARTITION_BYTES = 1_024;
 
     private static final ReadVerdict OFFLINE = new ReadVerdict.Refused(Errors.KAFKA_STORAGE_ERROR);
 
@@ -36,8 +36,10 @@ final class PartitionReader {
     private final ReplicaWindows windows;
 
     /**
-     * @param inTouch returns true if the controller has just accepted a heartbeat; otherwise another node may lead by now
-     * @param followersServe whether consumers read from followers, so that the high watermark sent to each follower matters
+     * @param inTouch returns true if the controller has recently accepted a heartbeat of this node. If not, another
+     *     node may have become the leader of its partitions
+     * @param followersServe true if consumers read from followers, so that the leader must track the high watermark
+     *     that it has sent to each follower
      */
     PartitionReader(ShardLog shardLog, BooleanSupplier inTouch, boolean followersServe, ReplicaWindows windows) {
         this.windows = windows;
@@ -46,15 +48,15 @@ final class PartitionReader {
         this.followersServe = followersServe;
     }
 
-    ReadVerdict judge(HostedPartition partition, Read.Part part, Read request) {
+    ReadVerdict validate(HostedPartition partition, Read.Part part, Read request) {
         try {
-            return judgeOnline(partition, part, request);
+            return validateOnline(partition, part, request);
         } catch (StorageException offline) {
             return OFFLINE;
         }
     }
 
-    private ReadVerdict judgeOnline(HostedPartition partition, Read.Part part, Read request) {
+    private ReadVerdict validateOnline(HostedPartition partition, Read.Part part, Read request) {
         boolean follows = request.fromAnyReplica()
                 && !partition.leader().isLeading()
                 && partition.follower().isFollowing();
@@ -72,20 +74,22 @@ final class PartitionReader {
         if (remote != null && part.fetchOffset() < partition.startOffset()) {
             return new ReadVerdict.Refused(Errors.OFFSET_OUT_OF_RANGE);
         }
-        // Records in the remote store are committed and never change, so a reader of them cannot have diverged.
+        // Skip the divergence check for offsets up to the start of the local log. The records before it are in the
+        // remote store, where they are committed and never change.
         if (remote != null && part.fetchOffset() <= log.logStartOffset()) {
             if (part.fetchOffset() == log.logStartOffset()) {
                 return ReadVerdict.Served.FROM_THE_LOG;
             }
             return part.fetchOffset() < remote.endOffset()
                     ? ReadVerdict.Served.FROM_THE_STORE
-                    : new ReadVerdict.Refused(Errors.OFFSET_NOT_AVAILABLE); // this follower's metadata is behind
+                    // The offset was uploaded, but this follower's metadata does not show that yet.
+                    : new ReadVerdict.Refused(Errors.OFFSET_NOT_AVAILABLE);
         }
         if (part.lastFetchedEpoch() >= 0) {
             EpochEnd end = MirroredLogs.endForFetch(partition, part);
             boolean isGone = part.lastFetchedEpoch() < log.latestEpoch() && end.endOffset() <= log.logStartOffset();
             if (!end.isDefined() || isGone) {
-                // There is nothing left to compare the reader's log with.
+                // This log no longer has the reader's last epoch, or never had it, so it cannot check for divergence.
                 return new ReadVerdict.Refused(Errors.OFFSET_OUT_OF_RANGE);
             }
             if (end.epoch() < part.lastFetchedEpoch() || end.endOffset() < part.fetchOffset()) {
@@ -99,24 +103,29 @@ final class PartitionReader {
             // The mirror may not have copied this offset yet.
             return new ReadVerdict.Refused(Errors.OFFSET_NOT_AVAILABLE);
         }
-        // The leader has redirected the consumer to this follower, which has not copied the offset yet.
+        // A follower accepts an offset beyond its log end, because the leader may have redirected the consumer here
+        // before the records were replicated.
         return part.fetchOffset() <= log.logEndOffset() || follows
                 ? ReadVerdict.Served.FROM_THE_LOG
                 : beyondTheEnd(request.follower() != null);
     }
 
     /**
-     * Returns the error for a fetch beyond the log end. After OFFSET_OUT_OF_RANGE a consumer resets its position and
-     * may commit that. So it gets this error only if the node is in contact with the controller; otherwise a newer
-     * leader may have the offset.
+     * Returns the error for a fetch beyond the log end. OFFSET_OUT_OF_RANGE makes a consumer reset its position, and
+     * perhaps commit that. So a consumer gets it only if this node is in contact with the controller. Otherwise a newer
+     * leader may have that offset, and the consumer gets NOT_LEADER_OR_FOLLOWER.
      */
     private ReadVerdict beyondTheEnd(boolean isReplica) {
         return new ReadVerdict.Refused(
                 isReplica || inTouch.getAsBoolean() ? Errors.OFFSET_OUT_OF_RANGE : Errors.NOT_LEADER_OR_FOLLOWER);
     }
 
-    /** @param absence the reason why the partition is not open; NONE if it was never written, and so is empty */
-    ReadVerdict judgeAbsent(Read.Part part, Errors absence) {
+    /**
+     * Validates a fetch from a partition that has no log here.
+     *
+     * @param absence the error for the client, or NONE if this node leads the partition and it is simply empty
+     */
+    ReadVerdict validateAbsent(Read.Part part, Errors absence) {
         if (absence != Errors.NONE) {
             return new ReadVerdict.Refused(absence);
         }
@@ -141,18 +150,19 @@ final class PartitionReader {
             double share = (double) (end - part.fetchOffset()) / records;
             return Math.max(1, Math.min(part.maxBytes(), (long) (share * log.sizeBytes())));
         } catch (StorageException offline) {
-            return Integer.MAX_VALUE; // ends the wait, so that the reader gets the error at once
+            // A large value ends the fetch's wait for minBytes, so that the reader gets the error at once.
+            return Integer.MAX_VALUE;
         }
     }
 
     /** Checks the partitions of a read again after it has waited. */
-    ReadVerdict[] judge(Read request, @Nullable HostedPartition[] hosted) {
+    ReadVerdict[] validate(Read request, @Nullable HostedPartition[] hosted) {
         ReadVerdict[] verdicts = new ReadVerdict[hosted.length];
         for (int i = 0; i < hosted.length; i++) {
             HostedPartition partition = hosted[i];
             verdicts[i] = partition == null
                     ? ReadVerdict.Served.WITHOUT_A_LOG
-                    : judge(partition, request.parts().get(i), request);
+                    : validate(partition, request.parts().get(i), request);
         }
         return verdicts;
     }
@@ -163,8 +173,11 @@ final class PartitionReader {
     }
 
     /**
-     * @param hosted null where the partition is absent
-     * @param postponed the parts that get no records in this response
+     * Reads the records of all partitions of a fetch, and builds the reply.
+     *
+     * @param hosted the partition of each entry of the request; null for one that has no log here
+     * @param postponed the indexes of the entries that get no records in this response, because theirs were not loaded
+     *     from disk
      */
     Read.Reply read(
             Read request,
@@ -237,7 +250,11 @@ final class PartitionReader {
                 from);
     }
 
-    /** @param remote the batches to read in place of the local log */
+    /**
+     * Reads the records of one partition, within the fetch's byte limit.
+     *
+     * @param remote the batches that were downloaded from the remote store; null to read the local log
+     */
     private Read.Result records(
             HostedPartition partition, Read.Part part, Read request, @Nullable RemoteBatches remote) {
         Isolation isolation = request.isolation();
@@ -260,14 +277,14 @@ final class PartitionReader {
             if (first) {
                 budget.releaseFirst();
             }
-            // Report a disk failure as such. After OFFSET_OUT_OF_RANGE a consumer resets its position, and may skip
-            // records.
+            // A disk failure must not be reported as OFFSET_OUT_OF_RANGE, because the consumer would reset its position
+            // and might skip records.
             return Read.Result.refused(
                     found instanceof LogRead.OutOfRange ? Errors.OFFSET_OUT_OF_RANGE : Errors.KAFKA_STORAGE_ERROR);
         }
         boolean isCopy = isolation == Isolation.LOG_END && !records.isEmpty();
-        budget.giveBack(
-                (long) granted - (isCopy ? Math.max(records.sizeBytes(), LEAST_BYTES_OF_COPY) : records.sizeBytes()));
+        budget.giveBack((long) granted
+                - (isCopy ? Math.max(records.sizeBytes(), MIN_FOLLOWER_PARTITION_BYTES) : records.sizeBytes()));
         if (records.isEmpty()) {
             if (first) {
                 budget.releaseFirst();
@@ -279,7 +296,7 @@ final class PartitionReader {
                     partition.leader(), request.follower().nodeId(), records.sizeBytes(), System.currentTimeMillis());
         }
         if (isolation != Isolation.LOG_END) { // only followers read to the log end; they are not counted as clients
-            partition.gave(records.endOffset() - part.fetchOffset(), records.sizeBytes());
+            partition.countFetched(records.endOffset() - part.fetchOffset(), records.sizeBytes());
         }
         long highWatermark = partition.leader().highWatermark();
         return new Read.Result(

@@ -32,7 +32,10 @@ final class ProducerOrder {
     private final RefusedBatches<PartitionKey> refused = new RefusedBatches<>();
     private final RecordBatchView view = new RecordBatchView();
 
-    /** Returns the error for a batch that has overtaken the first batch of its producer, or null. */
+    /**
+     * Returns an error if this batch of an idempotent producer must not be appended, because the producer's first batch
+     * for the partition has not been appended yet. Otherwise returns null.
+     */
     Append.@Nullable Result check(HostedPartition partition, Append.Part part, long nowMs) {
         if (!isSequenced(part) || view.baseSequence() <= 0) {
             return null;
@@ -53,13 +56,18 @@ final class ProducerOrder {
         return explain(part, Append.Result.refused(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, message), nowMs);
     }
 
-    /** Replaces OUT_OF_ORDER_SEQUENCE_NUMBER by the error of the missing batch, if the producer retries that. */
+    /**
+     * Corrects the error of a batch that is out of sequence only because an earlier batch of its producer was rejected.
+     * If the earlier batch got a retriable error, this batch gets that error too instead of
+     * OUT_OF_ORDER_SEQUENCE_NUMBER, so that the producer simply resends both.
+     */
     Append.Result explain(Append.Part part, Append.Result result, long nowMs) {
         if (result.error() != Errors.OUT_OF_ORDER_SEQUENCE_NUMBER || !isSequenced(part)) {
             return result;
         }
         Errors earlier = earlierError(part, nowMs);
-        // Only the Java client retries CORRUPT_MESSAGE.
+        // CORRUPT_MESSAGE is not passed on although Kafka declares it retriable, because only the Java client retries
+        // it.
         if (!(earlier.exception() instanceof RetriableException) || earlier == Errors.CORRUPT_MESSAGE) {
             return result;
         }
@@ -79,7 +87,10 @@ final class ProducerOrder {
         }
     }
 
-    /** Moves the view to the first batch, and returns true if an idempotent producer wrote it. */
+    /**
+     * Returns true if the first batch comes from an idempotent producer. As a side effect, it positions the reusable
+     * {@link #view} on that batch, so that the caller can read its header.
+     */
     private boolean isSequenced(Append.Part part) {
         return view.over(part.records()).next() && view.hasProducerId();
     }

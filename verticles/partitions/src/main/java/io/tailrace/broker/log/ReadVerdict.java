@@ -13,10 +13,16 @@ sealed interface ReadVerdict {
     /** The reader's log has diverged from this one (KIP-595). This is returned without waiting. */
     record Diverged(Read.Divergence from) implements ReadVerdict {}
 
-    /** Records, or none if the reader is at the end. */
+    /**
+     * The fetch is valid. It returns records, or none if the reader is at the end of the log. The constants say where
+     * the records come from.
+     */
     enum Served implements ReadVerdict {
         FROM_THE_LOG,
-        /** The offset lies below the local log of a tiered partition. */
+        /**
+         * The records must be downloaded from the remote store, because the offset lies below the start of the local
+         * log.
+         */
         FROM_THE_STORE,
         /** The partition was never written, and has no log. */
         WITHOUT_A_LOG

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * fetch is parked at the cost of one list entry per partition. Reading starts when enough bytes are available or the
  * wait is over.
  *
- * <p>A follower in a fetch session sends only the positions that changed. The leader keeps the others, and treats one
- * as sent again when it has new data. If the follower has the whole log, the partition keeps its position and is left
- * out of this read.
+ * <p>A follower in a fetch session sends only the partitions whose fetch position has changed. If it has the whole log
+ * of a partition, the leader parks that position and leaves the partition out of the read. When the partition gets new
+ * data, the parked position is treated as if the follower had sent it again.
  */
 final class Reads {
 
@@ -56,21 +56,21 @@ final class Reads {
             onRead(call, request, null, partitions, nowMs);
             return;
         }
-        FollowerSession<ParkedReads.Kept> session = parked.session(follower, fetch);
+        FollowerSession<ParkedReads.ParkedPosition> session = parked.session(follower, fetch);
         if (session == null) {
             request.gate().open();
             replies.reply(call, Read.Reply.unknownSession());
             return;
         }
         List<Read.Part> parts = new ArrayList<>(request.parts());
-        session.takeAnswerable().forEach(kept -> parts.add(kept.part()));
+        session.takeAnswerable().forEach(position -> parts.add(position.part()));
         onRead(call, request.of(parts), session, partitions, nowMs);
     }
 
     private void onRead(
             Call<?> call,
             Read request,
-            @Nullable FollowerSession<ParkedReads.Kept> session,
+            @Nullable FollowerSession<ParkedReads.ParkedPosition> session,
             HostedPartitions partitions,
             long nowMs) {
         int count = request.parts().size();
@@ -86,8 +86,8 @@ final class Reads {
             Read.Part part = request.parts().get(i);
             HostedPartition partition = find(partitions, request, part, nowMs);
             ReadVerdict verdict = partition == null
-                    ? reader.judgeAbsent(part, partitions.absence(part.partition(), part.leaderEpoch()))
-                    : reader.judge(partition, part, request);
+                    ? reader.validateAbsent(part, partitions.absence(part.partition(), part.leaderEpoch()))
+                    : reader.validate(partition, part, request);
             if (!(verdict instanceof ReadVerdict.Served)) {
                 urgent = true;
             } else if (partition != null) {
@@ -97,7 +97,7 @@ final class Reads {
                             && partition.leader().hasParked(request.follower().nodeId())) {
                         continue;
                     }
-                    urgent |= isNewsTo(request.follower(), partition, part);
+                    urgent |= needsResponseNow(request.follower(), partition, part);
                     hasUnsynced |= part.syncedOffset() < part.fetchOffset();
                 }
                 availableBytes += urgent ? 0 : reader.availableBytes(partition, part, request.isolation());
@@ -137,7 +137,7 @@ final class Reads {
     /** Passes a follower's written and synced offsets to the leader's state machine. */
     private void onFollowerFetch(
             Read.Follower follower,
-            @Nullable FollowerSession<ParkedReads.Kept> session,
+            @Nullable FollowerSession<ParkedReads.ParkedPosition> session,
             HostedPartition partition,
             Read.Part part,
             long nowMs) {
@@ -158,9 +158,12 @@ final class Reads {
                 nowMs);
     }
 
-    /** Returns true if the follower needs a response at once, even without records. */
-    private boolean isNewsTo(Read.Follower follower, HostedPartition partition, Read.Part part) {
-        return (followersServe && partition.isNewsTo(follower.nodeId())) || startsLater(partition, part);
+    /**
+     * Returns true if the follower needs a response at once, even without records: it must learn a new high watermark
+     * or a new log start offset.
+     */
+    private boolean needsResponseNow(Read.Follower follower, HostedPartition partition, Read.Part part) {
+        return (followersServe && partition.hasNewHighWatermarkFor(follower.nodeId())) || startsLater(partition, part);
     }
 
     /** Returns true if the follower must advance its log start. A DeleteRecords request may be waiting for that. */

@@ -2,22 +2,31 @@
 package io.tailrace.broker.log;
 
 /**
- * Estimates which records of a shard are still in the page cache: those of the current and the previous generation. A
- * generation ends after {@value #GENERATION_BYTES} bytes or {@value #GENERATION_MS} ms. Java cannot ask the kernel
- * without blocking, and wrongly assuming that records are not cached costs only a switch to another thread.
+ * Estimates which records of a shard are still in the page cache, by assuming that recent writes are. The shard's
+ * writes are divided into generations, each of which ends after {@value #GENERATION_BYTES} bytes or {@value
+ * #GENERATION_MS} ms. Records of the current and the previous generation count as cached.
+ *
+ * <p>An estimate is used because Java cannot ask the kernel without blocking. It errs on the safe side: treating cached
+ * records as uncached costs only a switch to another thread.
  */
 final class RecentWrites {
 
     static final int GENERATION_BYTES = 64 << 20;
     static final int GENERATION_MS = 60_000;
 
-    /** The first offset that one partition wrote in each of its last two generations. */
+    /**
+     * The recently written end of one partition's log, which is assumed to be in the page cache. It holds the first
+     * offset that the partition wrote in each of the last two periods ("generations") in which it was written.
+     */
     static final class Tail {
         private long generation = -2;
         private long startOffset;
         private long previousStartOffset;
 
-        /** Call this when the partition's pages were released. */
+        /**
+         * Stops treating the partition's recent records as cached. Call this when its pages were evicted from the page
+         * cache.
+         */
         void clear() {
             generation = -2;
         }

@@ -10,11 +10,12 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Downloaded batches at the beginning of a local file. A shard cuts its responses from them without touching the disk.
+ * Batches that were downloaded from the remote store into a local file, starting at position 0. With the table, a shard
+ * can select the byte range for a response without reading the file.
  *
  * @param file the receiver must release it
- * @param table from {@link #tableOf}
- * @param aborted includes the aborted transactions that overlap the batches, by first offset
+ * @param table the offsets and size of each batch, as {@link #tableOf} returns them
+ * @param aborted at least the aborted transactions that overlap the batches, sorted by first offset
  */
 public record RemoteBatches(SharedFile file, ByteBuffer table, List<AbortedTransaction> aborted) {
     private static final int END_OFFSET = Long.BYTES;
@@ -36,7 +37,10 @@ public record RemoteBatches(SharedFile file, ByteBuffer table, List<AbortedTrans
         return table.flip();
     }
 
-    /** Works like {@link io.tailrace.log.PartitionLog#read}. */
+    /**
+     * Returns the downloaded batches from {@code offset} on, with the same limits as
+     * {@link io.tailrace.log.PartitionLog#read}.
+     */
     public LogRead.Records read(long offset, int maxBytes, long toExclusive, boolean atLeastOneBatch) {
         int first = 0;
         int position = 0;

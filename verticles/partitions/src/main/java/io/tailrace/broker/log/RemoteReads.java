@@ -24,19 +24,23 @@ import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the requests of a shard wait for the remote store, each for a limited time. A download goes on after that time,
- * so a repeated request finds its result. All futures succeed, on the shard's thread.
+ * Lets the requests of a shard wait for the remote store, each for a limited time. A download continues after that
+ * time, so that its result is ready when the client repeats the request. All futures succeed, on the shard's thread.
  */
 final class RemoteReads {
     /**
-     * The longest time that a consumer's fetch waits for the store, because it may also have partitions with local
-     * records. Like Kafka's {@code remote.fetch.max.wait.ms}.
+     * The maximum time that a consumer's fetch waits for the remote store, like Kafka's
+     * {@code remote.fetch.max.wait.ms}. It is short because the same fetch may have other partitions whose records are
+     * available locally.
      */
     private static final long FETCH_WAIT_MS = 500;
 
     private static final long MAX_WAIT_MS = 5_000;
 
-    /** The results for one read, by the index of its part. A part without a result has not arrived yet. */
+    /**
+     * The batches that were downloaded from the remote store for one fetch, by the index of their partition in the
+     * request. A partition that has neither batches nor a failure is still being downloaded.
+     */
     static final class Downloads {
         static final Downloads NONE = new Downloads();
 
@@ -67,7 +71,11 @@ final class RemoteReads {
         this.store = store;
     }
 
-    /** @param parts the indexes of the parts that need the store; not empty */
+    /**
+     * Downloads the batches that a fetch needs from the remote store, and waits a limited time for them.
+     *
+     * @param parts the indexes of the request's partitions that need a download; not empty
+     */
     Future<Downloads> download(Read request, @Nullable HostedPartition[] hosted, BitSet parts) {
         Downloads downloads = new Downloads();
         Promise<Void> done = Promise.promise();
@@ -83,7 +91,9 @@ final class RemoteReads {
                                 read.result().file().release();
                             }
                         } else if (read.failed()) {
-                            downloads.failed.set(i); // the wait goes on, so that the reader does not retry at once
+                            // Keep waiting until the timeout, so that the client does not retry the failing download at
+                            // once.
+                            downloads.failed.set(i);
                         } else {
                             downloads.batches.put(i, read.result());
                             missing.clear(i);
@@ -101,7 +111,10 @@ final class RemoteReads {
         });
     }
 
-    /** Corrects the results of the local logs for searches by time that reach into the store. */
+    /**
+     * Completes a ListOffsets request whose timestamp lookups were done in the local logs. Where the wanted record may
+     * be older than the local log, it searches the remote store and replaces the result.
+     */
     Future<ListOffsets.Reply> search(
             ListOffsets request,
             List<ListOffsets.Result> local,
@@ -136,7 +149,9 @@ final class RemoteReads {
                 .map(over -> new ListOffsets.Reply(List.copyOf(results)));
     }
 
-    /** Returns the timestamp to search in the store, or -1 if the local result holds. */
+    /**
+     * Returns the timestamp to look up in the remote store, or -1 if the result from the local log is already correct.
+     */
     private static long wantedTimestamp(
             HostedPartition partition, RemoteLog log, ListOffsets.Part part, ListOffsets.Result local) {
         long localStart = partition.log().logStartOffset();
@@ -168,7 +183,7 @@ final class RemoteReads {
         });
     }
 
-    /** Ends all waits, and all later ones at once. */
+    /** Ends all current waits for the remote store, and makes later requests return without waiting. */
     void close() {
         isClosed = true;
         List.copyOf(waiting).forEach(Promise::tryComplete);

@@ -7,9 +7,15 @@ import io.tailrace.log.TimestampedOffset;
 import io.vertx.core.Future;
 import java.util.Optional;
 
-/** Reads the remote logs for the shards. Methods return at once, and futures complete on any thread, possibly very late. */
+/**
+ * Gives the shards read access to the records that tiered storage has uploaded. The methods do not block. Their futures
+ * complete on any thread, and may take very long.
+ */
 public interface RemoteStore {
-    /** Returns batches of which one contains or follows the offset, which must lie within the log. */
+    /**
+     * Downloads a run of batches that includes the batch with this offset or, if there is none, the next batch after
+     * it. The offset must lie within the remote log.
+     */
     Future<RemoteBatches> read(PartitionKey partition, RemoteLog log, long offset);
 
     /** Returns the first record whose timestamp is at least {@code timestampMs}. */

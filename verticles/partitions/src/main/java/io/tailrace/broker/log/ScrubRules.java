@@ -4,7 +4,7 @@ package io.tailrace.broker.log;
 /**
  * The settings of the scrub, which checks logs for corruption.
  *
- * @param intervalMs the pause between two rounds
+ * @param intervalMs the pause between two passes over all logs
  * @param maxBytesPerSecond the maximum read rate
  */
 public record ScrubRules(long intervalMs, long maxBytesPerSecond) {}

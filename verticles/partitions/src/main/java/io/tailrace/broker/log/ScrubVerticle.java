@@ -23,32 +23,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the closed segments of a node, one log after the other, on its own thread and at a limited rate. Otherwise corruption in
- * unread records would stay unknown until the replica leads, or is the last one.
+ * Reads the closed segments of a node, one log after the other, on its own thread and at a limited rate. It checks them
+ * for corruption, which would otherwise go unnoticed until the replica becomes the leader or is the only copy left.
  *
- * <p>A log that is damaged in two checks is reported to its shard ({@link FoundCorrupt}). The shard asks the controller to use
- * other replicas, if there are any, and then copies the log again. This class repairs and deletes nothing.
+ * <p>A log that is damaged in two checks is reported to its shard ({@link FoundCorrupt}). The shard asks the controller
+ * to use other replicas, if there are any, and then copies the log again. This class repairs and deletes nothing.
  */
 public final class ScrubVerticle extends VerticleBase {
 
     private static final Logger LOG = LoggerFactory.getLogger(ScrubVerticle.class);
 
-    /** The first round waits this long, because a starting node has more urgent reads. */
+    /**
+     * The delay before the first check of all logs for corruption, because a node that has just started has more urgent
+     * reads.
+     */
     private static final long INITIAL_DELAY_MS = 300_000;
 
-    /** The bytes that are read between two pauses. */
-    private static final long TURN_BYTES = 1 << 20;
+    /** The scrubber reads this many bytes, and then pauses to keep to its rate limit. */
+    private static final long STEP_BYTES = 1 << 20;
 
     /**
-     * The delay before a damaged log is checked a second time. It outlasts a truncation or a segment swap, which can
-     * look like damage.
+     * The delay before a log that looked corrupt is checked a second time. A concurrent truncation or segment swap can
+     * look like corruption, and is over by then.
      */
     private static final long RECHECK_DELAY_MS = 1_000;
 
-    /** @param home the log directory */
+    /**
+     * A log that is to be checked for corruption.
+     *
+     * @param home the log directory that contains the partition's folder
+     */
     private record Found(PartitionKey partition, String home) {
 
-        /** Builds the path on demand, because a round may hold tens of thousands of logs for days. */
+        /**
+         * Returns the partition's folder. The path is built on demand to save heap, because tens of thousands of these
+         * entries may be queued for days.
+         */
         Path directory() {
             return Path.of(home).resolve(partition.topicPartition().toString());
         }
@@ -147,7 +157,7 @@ public final class ScrubVerticle extends VerticleBase {
         long before = begun.bytesRead();
         long startNs = System.nanoTime();
         boolean done = begun.step();
-        while (!done && begun.bytesRead() - before < TURN_BYTES) {
+        while (!done && begun.bytesRead() - before < STEP_BYTES) {
             done = begun.step();
         }
         long bytes = begun.bytesRead() - before;

@@ -16,14 +16,16 @@ import org.apache.kafka.common.Uuid;
 /**
  * What a log shard needs from the node around it.
  *
- * @param incarnationId identifies this process. An image without it describes an earlier start of the node
- * @param inTouch returns true if the controller has just accepted a heartbeat, so that the node's leaderships are current
+ * @param incarnationId identifies this process. A metadata image that does not have it predates the process's
+ *     registration
+ * @param inTouch returns true if the controller has just accepted a heartbeat, so that the node's leaderships are
+ *     current
  * @param layers returns the settings that topics inherit on this node
  * @param meters the shard's metrics
- * @param onLogLost called from a shard's thread when a log went offline: acknowledged records may be missing from this node's
- *     disks
- * @param onBroken called from a shard's thread, with the reason, when the node must stop: no log directory is left, or the shard
- *     met a bug
+ * @param onLogLost called from a shard's thread when a log went offline: acknowledged records may be missing from this
+ *     node's disks
+ * @param onBroken called from a shard's thread, with the reason, when the node must stop: no log directory is left, or
+ *     the shard met a bug
  */
 public record ShardPorts(
         Bus bus,

@@ -11,8 +11,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * A few threads that sync files in parallel with the thread that holds a ticket. They only wait for the disk, and end
- * when they are idle. Their queue is bounded, because each shard has at most two tickets in flight. Thread-safe.
+ * A small thread pool that helps a shard's sync thread to sync several files in parallel. Its threads only wait for the
+ * disk, and exit when they are idle. Its queue cannot grow, because a shard runs at most two syncs at a time: one for
+ * appends, and one in the background. Thread-safe.
  */
 final class SyncHelpers implements SyncTicket.Spread {
 
@@ -23,7 +24,7 @@ final class SyncHelpers implements SyncTicket.Spread {
         threads = Workers.forSubtasks("tailrace-sync-" + shard + "-helper-", SyncTicket.PIECES - 1);
     }
 
-    /** The calling thread runs the first piece, and then waits for the others. */
+    /** Runs the tasks in parallel and waits for all of them. The calling thread runs the first task itself. */
     @Override
     public void run(List<Runnable> pieces) {
         CountDownLatch left = new CountDownLatch(pieces.size());
@@ -59,7 +60,10 @@ final class SyncHelpers implements SyncTicket.Spread {
         }
     }
 
-    /** Ignores interrupts, because files must stay open while they are synced. */
+    /**
+     * Waits until all sync tasks have finished, even if the thread is interrupted. Otherwise the caller could close
+     * files that are still being synced.
+     */
     private static void awaitUninterruptibly(CountDownLatch left) {
         boolean interrupted = false;
         while (true) {

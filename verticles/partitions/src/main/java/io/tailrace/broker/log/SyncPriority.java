@@ -15,19 +15,25 @@ public record SyncPriority(LogMetrics metrics) {
      */
     private static final long SLOW_STEP_NANOS = 1_000_000;
 
-    /** The pause is the step's duration divided by this number. */
+    /** After a slow background read, the reader pauses for the duration of that read divided by this number. */
     private static final int PAUSE_DIVISOR = 4;
 
     private static final long MAX_PAUSE_NANOS = 50_000_000;
 
-    /** Returns the pause after a step of that duration. Thread-safe. */
+    /**
+     * Returns how long a background reader must pause after a read that took {@code stepNanos}, to leave the disk to
+     * the syncs. Thread-safe.
+     */
     public long pauseNanos(long stepNanos) {
         return stepNanos > SLOW_STEP_NANOS && metrics.hasRecentSyncs()
                 ? Math.min(MAX_PAUSE_NANOS, stepNanos / PAUSE_DIVISOR)
                 : 0;
     }
 
-    /** Returns the pause after a step of a job that also has a rate limit. */
+    /**
+     * Returns how long a background job must pause after one read. The pause is long enough both for the job's own rate
+     * limit and to leave the disk to the syncs.
+     */
     long pauseMs(long stepNanos, long stepBytes, double maxBytesPerSecond) {
         long throttleMs = (long) (1e3 * stepBytes / maxBytesPerSecond - stepNanos / 1e6);
         return Math.max(throttleMs, Math.ceilDiv(pauseNanos(stepNanos), 1_000_000));

@@ -15,15 +15,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The shard's work for tiered partitions (docs/decisions/0058). A {@link PartitionLog} knows only the start of its
- * local records, and so does replication.
+ * The shard's work for tiered partitions (docs/decisions/0058). {@link PartitionLog} and replication are unaware of the
+ * remote store: for them, the log starts at its first local record.
  */
 final class TieredLogs {
     private static final Logger LOG = LoggerFactory.getLogger(TieredLogs.class);
 
     /**
-     * The most aborted transactions in one uploaded object, because readers keep them in memory. An object with more is
-     * made smaller.
+     * The maximum number of aborted transactions in one object that is uploaded to the remote store, because readers
+     * keep that list in memory. If an object would have more, fewer batches are put into it.
      */
     private static final int MAX_ABORTED = 4_096;
 
@@ -32,8 +32,9 @@ final class TieredLogs {
     private TieredLogs() {}
 
     /**
-     * Makes a new leader's log continue the remote log. After an unclean election or the loss of a disk, it could
-     * otherwise give other records to offsets that are in the store.
+     * Makes sure that a new leader's local log continues where the uploaded records end, and restarts it there if not.
+     * After an unclean election or the loss of a disk, the leader could otherwise assign offsets that already belong to
+     * other records in the remote store.
      */
     static void continueRemoteLog(HostedPartition partition) {
         RemoteLog remote = partition.remote();
@@ -61,7 +62,10 @@ final class TieredLogs {
         return epoch >= 0 && epoch != remote.lastEpoch();
     }
 
-    /** Applies the local retention, which never passes the end of the remote log. Returns the number of deleted segments. */
+    /**
+     * Applies the local retention of a tiered partition. Only segments that have been uploaded are deleted. Returns the
+     * number of deleted segments.
+     */
     static int deleteUploaded(HostedPartition partition, long nowMs) {
         PartitionLog log = partition.log();
         RemoteLog remote = partition.remote();

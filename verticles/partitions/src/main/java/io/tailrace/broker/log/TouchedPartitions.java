@@ -4,7 +4,10 @@ package io.tailrace.broker.log;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Collects the partitions that the current turn has appended to, or that need a sync. */
+/**
+ * Collects the partitions that the shard must write and sync next, because it has appended to them or because they have
+ * unsynced records.
+ */
 final class TouchedPartitions {
 
     private final List<HostedPartition> touched = new ArrayList<>();
@@ -23,7 +26,8 @@ final class TouchedPartitions {
      */
     void add(HostedPartition partition, int bytes) {
         if (bytes > 0) {
-            // The log end excludes the new batches, which are only staged.
+            // The log end offset is the base offset of the new batches, because it does not include them until they are
+            // written.
             recent.written(partition.tail(), partition.log().logEndOffset(), bytes);
         }
         if (partition.touch(bytes)) {

@@ -25,8 +25,9 @@ final class WaitList {
     }
 
     /**
-     * Adds a read that waits with its partition number {@code part}. Returns its index in this list;
-     * {@link ParkedRead#moved} is called if that changes.
+     * Adds a waiting read. Returns its index in this list; {@link ParkedRead#moved} is called if that index changes.
+     *
+     * @param part the index of this list's partition among the partitions of the read
      */
     int add(ParkedRead read, int part) {
         if (size == reads.length) {
@@ -38,7 +39,7 @@ final class WaitList {
         return size++;
     }
 
-    @SuppressWarnings("NullAway") // places at and above size are never read
+    @SuppressWarnings("NullAway") // the null is stored at index size, which is never read
     void remove(int place) {
         size--;
         if (place < size) {

@@ -23,7 +23,10 @@ import java.util.stream.Collectors;
  */
 final class CopyPace {
 
-    /** A moving replica is copied in small fetches ("pieces"), each with the bytes that the rate allows in 10 ms. */
+    /**
+     * A replica that a reassignment moves to this node is copied in small fetches. Each has at most the bytes that the
+     * rate limit allows in one second, divided by this number.
+     */
     private static final int PIECES_PER_SECOND = 100;
 
     private static final long MIN_PIECE_BYTES = 128 << 10;
@@ -38,8 +41,9 @@ final class CopyPace {
     private ClusterImage image = ClusterImage.empty("");
 
     /**
-     * @param recopyBytesPerSecond the rate for logs that were corrupt
-     * @param moveBytesPerSecond the rate for replicas that move here, unless another is set at run time; 0 for no limit
+     * @param recopyBytesPerSecond the rate at which logs that were corrupt are copied again from the leader
+     * @param moveBytesPerSecond the rate for replicas that a reassignment moves to this node, unless a dynamic config
+     *     overrides it; 0 for no limit
      */
     CopyPace(int nodeId, long recopyBytesPerSecond, long moveBytesPerSecond, long nowMs) {
         this.nodeId = nodeId;
@@ -70,7 +74,10 @@ final class CopyPace {
         }
     }
 
-    /** Returns the time at which the rate for moves allows the next piece ({@link MovePieces}). */
+    /**
+     * Returns the time at which the rate limit for reassignments allows the next fetch of the replicas that are moving
+     * to this node.
+     */
     long nextMoveAtMs(long nowMs) {
         return moving.openAtMs(nowMs);
     }
@@ -80,8 +87,9 @@ final class CopyPace {
     }
 
     /**
-     * Returns the size limit of a response. If a partition is throttled, the limit is lowered so that the leader cannot
-     * raise the size limit per partition.
+     * Returns the size limit for the response to a fetch of these partitions. If any of them is throttled, the limit is
+     * only the sum of the default limits per partition. With a higher one, the leader would give each partition a
+     * larger share.
      */
     int maxResponseBytes(List<FollowerTurn.Position> positions) {
         boolean isLimited = positions.stream().anyMatch(it -> it.recopying() || isThrottled(it.partition()));
@@ -89,21 +97,27 @@ final class CopyPace {
         return (int) Math.min(ReplicaServerVerticle.MAX_BYTES, isLimited ? shares : Long.MAX_VALUE);
     }
 
-    /** Returns the time from which {@link #holdsBack} is false for all partitions, which may be {@code nowMs}. */
+    /**
+     * Returns the time from which neither the operator's replication throttle nor the rate for recopying corrupt logs
+     * delays any partition. Returns {@code nowMs} if neither does now.
+     */
     long openAtMs(long nowMs) {
         return Math.max(throttle.openAtMs(nowMs), recopying.openAtMs(nowMs));
     }
 
-    /** Returns true if the operator's throttle or the scrub's rate forbids fetching this partition now. */
+    /**
+     * Returns true if this partition must not be fetched now, because it has used up the operator's replication
+     * throttle or the rate for recopying corrupt logs.
+     */
     boolean holdsBack(FollowerTurn.Position position, long nowMs) {
         return (position.recopying() && recopying.openAtMs(nowMs) > nowMs)
                 || (throttle.openAtMs(nowMs) > nowMs && isThrottled(position.partition()));
     }
 
     /**
-     * Charges the bytes of a response to the rates.
+     * Counts the bytes of a fetch response against the rate limits that apply to its partitions.
      *
-     * @param positions the positions of the fetch, which tell whether a log is being copied again after corruption
+     * @param positions the partitions of the fetch request, which say whether a log is being recopied after corruption
      */
     void passed(List<FollowerTurn.Position> positions, List<FollowerTurn.Answer> answers, long nowMs) {
         Set<PartitionKey> copiedAnew = positions.stream()
@@ -125,8 +139,8 @@ final class CopyPace {
     }
 
     /**
-     * Returns true if a reassignment adds the partition here, and it is not in sync yet. Returns false while moves have
-     * no limit.
+     * Returns true if a reassignment is adding this node as a replica of the partition, and it has not joined the ISR
+     * yet. Always returns false if such moves have no rate limit.
      */
     boolean isMoving(PartitionKey partition) {
         return moving.isLimited()

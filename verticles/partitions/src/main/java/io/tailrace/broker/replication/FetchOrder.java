@@ -11,8 +11,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The order of partitions in a fetch. The leader fills a response of some megabytes from the front, so a few partitions with much to copy
- * would starve the others out of the ISR. Partitions that have received records therefore come last, the most recently served at the end.
+ * Orders the partitions of a follower's fetch request fairly. The leader fills its size-limited response in request
+ * order, so a few partitions with a large backlog could starve the others until they drop out of the ISR. Partitions
+ * that have received records are therefore moved to the end, with the most recently served one last.
  */
 final class FetchOrder {
 

@@ -19,38 +19,45 @@ final class FollowerLink implements ReplicaLink.Owner {
 
     private static final Logger LOG = LoggerFactory.getLogger(FollowerLink.class);
 
-    /** The handlers of fetches and releases, and the context on which they run. */
+    /**
+     * The handlers for a follower's two kinds of messages, a fetch and a request to answer the waiting fetch now, and
+     * the context on which they run.
+     */
     record Server(
             Context context,
             Function<ReplicaMessage.Fetch, Future<ReplicaTransport.Answer>> fetches,
             Consumer<ReplicaMessage.Release> releases) {}
 
-    /** The owner of the connections. */
-    interface Keeper {
+    /**
+     * Tracks the connections of all followers. It is notified when a connection's follower is identified, and when a
+     * connection closes.
+     */
+    interface Listener {
 
         /** Called at the first fetch of a connection, which identifies the follower. */
-        void cameFrom(int followerId, FollowerLink link);
+        void onFollowerIdentified(int followerId, FollowerLink link);
 
-        void gone(FollowerLink link);
+        void onClosed(FollowerLink link);
     }
 
     private static final int UNKNOWN_FOLLOWER = -1;
 
     private final Server server;
-    private final Keeper keeper;
+    private final Listener listener;
     private final ReplicaLink link;
     private int followerId = UNKNOWN_FOLLOWER;
     private boolean ended;
 
-    FollowerLink(ChannelHandlerContext stream, Server server, Keeper keeper) {
+    FollowerLink(ChannelHandlerContext stream, Server server, Listener listener) {
         this.server = server;
-        this.keeper = keeper;
+        this.listener = listener;
         this.link = ReplicaLink.over(stream, this);
     }
 
     @Override
     public void take(ReplicaMessage message, ByteBuf frame) {
-        frame.release(); // a follower's messages have no records
+        // A follower's messages have no records that refer to the frame, so it can be released at once.
+        frame.release();
         if (ended) {
             link.close();
             return;
@@ -59,7 +66,7 @@ final class FollowerLink implements ReplicaLink.Owner {
             case ReplicaMessage.Fetch fetch -> {
                 if (followerId == UNKNOWN_FOLLOWER) {
                     followerId = fetch.followerId();
-                    keeper.cameFrom(followerId, this);
+                    listener.onFollowerIdentified(followerId, this);
                 }
                 server.context().runOnContext(arrived -> answer(fetch));
             }
@@ -79,7 +86,7 @@ final class FollowerLink implements ReplicaLink.Owner {
 
     @Override
     public void closed() {
-        keeper.gone(this);
+        listener.onClosed(this);
     }
 
     /** Closes the connection. Thread-safe. */

@@ -19,42 +19,43 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies all partitions that this node follows at one leader, in rounds. One fetch carries the shards' positions, and the
- * response goes back to the shards. A position is not repeated until it has a response ({@link CopySession}), so an idle
- * pair of nodes exchanges empty messages.
+ * Replicates all partitions that this node follows from one leader. In each round it collects the fetch positions from
+ * the shards, sends them in one fetch, and passes the response back to the shards. A partition's position is not sent
+ * again until the leader has answered it ({@link CopySession}), so an idle pair of nodes exchanges empty messages.
  *
- * <p>After a small response, the shards return their positions when its records are synced. After a large one they do so
- * when the records are written, as long as their {@link FollowerWindow} has room. At most one fetch is in flight, and at
- * most one response is in memory.
+ * <p>After a small response, the shards return their next positions when its records are synced. After a large one they
+ * do so as soon as the records are written, as long as their {@link FollowerWindow} has room. At most one fetch is in
+ * flight, and at most one response is in memory.
  *
- * <p>Without positions the fetcher sleeps, until a partition's backoff ends or {@link #nudge} is called.
+ * <p>With nothing to fetch, the fetcher sleeps until a partition's backoff ends or {@link #wakeUp} is called.
  */
 final class LeaderFetcher {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaderFetcher.class);
 
     /**
-     * Kafka's {@code replica.fetch.wait.max.ms}. After the last record, a follower may wait this long to learn the
-     * final high watermark.
+     * How long the leader may hold a fetch while it has no new records, like Kafka's {@code replica.fetch.wait.max.ms}.
+     * After the last record, a follower may wait this long to learn the new high watermark.
      */
     private static final int MAX_WAIT_MS = 500;
 
-    /** The leader's maximum wait after an empty response. */
+    /** How long the leader may hold a fetch if the previous response had no records. */
     private static final int IDLE_WAIT_MS = 2_000;
 
     /**
-     * The leader's maximum wait if it knows all positions and responds to each change at once. An idle pair of nodes
-     * exchanges two messages in this time. All these waits end at the same moments ({@link Metronome}).
+     * How long the leader may hold a fetch that lists no partitions, because the leader remembers all positions and
+     * responds to any change at once. An idle pair of nodes exchanges only one fetch and one response in this time. The
+     * waits of all fetchers are aligned ({@link Metronome}), so that an idle node wakes up once for all of them.
      */
     private static final int QUIET_WAIT_MS = 10_000;
 
     /**
-     * Scales the wait of an idle fetch: at least 1 ms for every this many partitions. Without a session each message
-     * lists all partitions, so large ones must be rare.
+     * While replication is idle, a fetch may wait at the leader for at least 1 ms per this many partitions. Without a
+     * fetch session each message lists all partitions, so fetches of very many partitions must be rare.
      */
     private static final int PARTITIONS_PER_MS = 4;
 
-    /** A fetch fails if the leader sends nothing for this long after its wait. */
+    /** A fetch fails if the leader sends no bytes for this long, in addition to the time that it may hold the fetch. */
     private static final long SILENCE_TIMEOUT_MS = 2_000;
 
     private static final ByteBuffer NO_RECORDS = ByteBuffer.allocate(0);
@@ -75,7 +76,7 @@ final class LeaderFetcher {
     private final FetchOrder order = new FetchOrder();
     private final CopySession session = new CopySession();
     private State state = State.ASLEEP;
-    private boolean nudged;
+    private boolean wokenUp;
     private boolean idle;
     private long timerId = -1;
 
@@ -91,14 +92,17 @@ final class LeaderFetcher {
         this.leaderId = leaderId;
     }
 
-    /** Wakes the fetcher, because the shards may have new positions. */
-    void nudge() {
+    /**
+     * Makes the fetcher ask the shards for fetch positions as soon as possible, because they may have new partitions to
+     * fetch.
+     */
+    void wakeUp() {
         switch (state) {
             case ASLEEP -> round(List.of(), CopySession.Unanswered.PARKED);
-            case WITH_SHARDS -> nudged = true;
+            case WITH_SHARDS -> wokenUp = true;
             case WITH_LEADER -> {
-                if (!nudged) {
-                    nudged = true;
+                if (!wokenUp) {
+                    wokenUp = true;
                     ports.transport().release(leaderId, new ReplicaMessage.Release(ports.nodeId()));
                 }
             }
@@ -117,7 +121,7 @@ final class LeaderFetcher {
             return;
         }
         state = State.WITH_SHARDS;
-        nudged = false;
+        wokenUp = false;
         cancelTimer();
         if (unanswered != CopySession.Unanswered.PARKED) {
             pieces.forget();
@@ -139,7 +143,8 @@ final class LeaderFetcher {
                     .ask(shard, new FollowerTurn(leaderId, byShard.get(shard), unanswered, pipelined))
                     .otherwise(lost -> new FollowerTurn.Reply(List.of(), System.currentTimeMillis() + MAX_WAIT_MS, 0)));
         }
-        // A shard replies when it has written its records, or has rejected them.
+        // Once all shards have replied, they have written or rejected their records, so the response's buffer can be
+        // released.
         Future.all(turns)
                 .onComplete(done -> releaseResponse())
                 .onSuccess(done -> onPositions(done.list()))
@@ -158,19 +163,19 @@ final class LeaderFetcher {
         }
         List<FollowerTurn.Position> positions = new ArrayList<>();
         long retryAtMs = Long.MAX_VALUE;
-        boolean keepsAny = false;
+        boolean hasParked = false;
         for (FollowerTurn.Reply reply : replies) {
             positions.addAll(reply.positions());
             retryAtMs = Math.min(retryAtMs, reply.retryAtMs());
-            keepsAny |= reply.parked() > 0;
+            hasParked |= reply.parked() > 0;
         }
         long nowMs = System.currentTimeMillis();
         pace.follow(ports.metadata().image(), nowMs);
         List<FollowerTurn.Position> selected = pieces.select(positions, nowMs);
         retryAtMs = Math.min(retryAtMs, pieces.dueAtMs(nowMs));
-        if (!selected.isEmpty() || keepsAny) {
-            fetchUnthrottled(selected, keepsAny, retryAtMs, nowMs);
-        } else if (nudged) {
+        if (!selected.isEmpty() || hasParked) {
+            fetchUnthrottled(selected, hasParked, retryAtMs, nowMs);
+        } else if (wokenUp) {
             round(List.of(), CopySession.Unanswered.PARKED);
         } else {
             sleep(retryAtMs);
@@ -178,7 +183,8 @@ final class LeaderFetcher {
     }
 
     /** Fetches the partitions that are not throttled. The others are fetched after their pause. */
-    private void fetchUnthrottled(List<FollowerTurn.Position> positions, boolean keepsAny, long retryAtMs, long nowMs) {
+    private void fetchUnthrottled(
+            List<FollowerTurn.Position> positions, boolean hasParked, long retryAtMs, long nowMs) {
         long openAtMs = pace.openAtMs(nowMs);
         if (openAtMs == nowMs) {
             fetch(positions, List.of(), retryAtMs);
@@ -189,7 +195,7 @@ final class LeaderFetcher {
         positions.forEach(it -> (pace.holdsBack(it, nowMs) ? throttled : free).add(it));
         List<FollowerTurn.Answer> heldBack =
                 throttled.stream().map(it -> answer(it, null)).toList();
-        if (free.isEmpty() && !keepsAny) {
+        if (free.isEmpty() && !hasParked) {
             round(heldBack, CopySession.Unanswered.PARKED);
         } else {
             fetch(free, heldBack, throttled.isEmpty() ? retryAtMs : Math.min(retryAtMs, openAtMs));
@@ -201,22 +207,26 @@ final class LeaderFetcher {
         if (untilMs != Long.MAX_VALUE) {
             timerId = vertx.setTimer(Math.max(1, untilMs - System.currentTimeMillis()), timer -> {
                 timerId = -1;
-                nudge();
+                wakeUp();
             });
         }
     }
 
     /**
-     * @param toAsk the positions to send
-     * @param heldBack empty responses for the throttled positions
-     * @param retryAtMs the time at which another partition becomes ready; the leader's wait must end by then
+     * Sends one fetch to the leader, and passes the response to the shards.
+     *
+     * @param toAsk the fetch positions to send
+     * @param heldBack placeholder results for the throttled partitions, which are not sent; the shards then offer those
+     *     partitions again
+     * @param retryAtMs the time at which another partition becomes ready to fetch; the leader must respond by then
      */
     private void fetch(List<FollowerTurn.Position> toAsk, List<FollowerTurn.Answer> heldBack, long retryAtMs) {
         state = State.WITH_LEADER;
         List<FollowerTurn.Position> positions = pieces.isUnderWay() ? toAsk : order.of(toAsk);
-        // If the fetcher was woken during this round, a shard may have positions that this fetch lacks.
-        long untilRetryMs = nudged ? 1 : Math.max(1, retryAtMs - System.currentTimeMillis());
-        nudged = false;
+        // If the fetcher was woken up while it collected positions, a shard may have partitions that this fetch lacks.
+        // The leader must then respond at once, so that the next fetch can include them.
+        long untilRetryMs = wokenUp ? 1 : Math.max(1, retryAtMs - System.currentTimeMillis());
+        wokenUp = false;
         int waitMs = (int) Math.min(waitMs(positions), untilRetryMs);
         ReplicaMessage.Fetch request = new ReplicaMessage.Fetch(
                 ports.nodeId(),
@@ -258,15 +268,17 @@ final class LeaderFetcher {
         }
         if (positions.stream()
                 .anyMatch(it -> it.position().syncedOffset() < it.position().fetchOffset())) {
-            return 0; // only the next fetch can report the sync, and producers wait for that
+            // Some records are still being synced. Only the next fetch can report that sync, and producers wait for it,
+            // so the leader must not hold this one.
+            return 0;
         }
         long maxWaitMs = idle ? Math.max(IDLE_WAIT_MS, positions.size() / PARTITIONS_PER_MS) : MAX_WAIT_MS;
         return Math.max(1, Math.min(maxWaitMs, ports.replicaLagMaxMs() / 4));
     }
 
     /**
-     * Returns the leader's maximum wait for a fetch without positions. It stays below the lag limit, so that this node
-     * notices a lost response while it is still in sync.
+     * Returns how long the leader may hold a fetch that lists no partitions. It is well below
+     * {@code replica.lag.time.max.ms}, so that this node notices a lost response before it is removed from the ISR.
      */
     private long quietWaitMs() {
         return Metronome.untilNextMs(Math.max(1, Math.min(QUIET_WAIT_MS, ports.replicaLagMaxMs() / 2)));
@@ -279,7 +291,10 @@ final class LeaderFetcher {
                         && !it.records().hasRemaining());
     }
 
-    /** Adds the response's results to {@code answers}, and returns its outcome for the session. */
+    /**
+     * Adds the result for each partition in the leader's response to {@code answers}. Returns the kind of response,
+     * which determines whether the fetch session continues.
+     */
     private CopySession.Outcome answers(
             ReplicaMessage.Fetch request,
             List<FollowerTurn.Position> positions,
@@ -309,7 +324,11 @@ final class LeaderFetcher {
         return fetched.outcome();
     }
 
-    /** @param result null for a throttled position */
+    /**
+     * Pairs a partition's fetch position with the leader's result, for the shard.
+     *
+     * @param result null if the partition was throttled, and so was not sent to the leader
+     */
     private static FollowerTurn.Answer answer(FollowerTurn.Position asked, ReplicaMessage.@Nullable Result result) {
         return new FollowerTurn.Answer(
                 asked.partition(),

@@ -22,11 +22,11 @@ import org.slf4j.LoggerFactory;
  * The connection to one leader. It is opened at the first fetch and carries one fetch at a time. A fetch that times out
  * closes the connection, so responses need no correlation id. One event loop uses it.
  *
- * <p>A slow leader is not treated as dead. The timeout measures silence, so every byte that arrives restarts it. Each
- * timeout lengthens the next one, because a leader that needs longer would otherwise never get a response through.
+ * <p>A slow leader is not treated as dead. The timeout measures silence, so every byte that arrives restarts it. After
+ * a timeout, the next one is longer. Otherwise a leader that always needs more time could never deliver a response.
  *
- * <p>On a slow link, responses shrink to about a second each. All partitions of the pair of nodes wait for each
- * response.
+ * <p>On a slow network, the size limit of responses is lowered until each takes about a second to transfer. That bounds
+ * the delay for all other partitions, which share the connection.
  */
 final class LeaderLink {
 
@@ -35,7 +35,10 @@ final class LeaderLink {
     private static final long DIAL_TIMEOUT_MS = 2_000;
     private static final long MIN_EXTRA_TIMEOUT_MS = 2_000;
 
-    /** Kafka's {@code replica.socket.timeout.ms}. */
+    /**
+     * The upper bound of the time that is added to the fetch timeout after repeated timeouts. It is the default of
+     * Kafka's {@code replica.socket.timeout.ms}.
+     */
     private static final long MAX_EXTRA_TIMEOUT_MS = 30_000;
 
     private static final long TARGET_TRANSFER_MS = 1_000;
@@ -101,7 +104,8 @@ final class LeaderLink {
     private void onResponse(int bytes) {
         extraTimeoutMs = extraTimeoutMs > MIN_EXTRA_TIMEOUT_MS ? extraTimeoutMs / 2 : 0;
         long transferMs = Math.max(1, activeMs - firstByteMs);
-        // A small response that arrives quickly says nothing about the link.
+        // Adapt the size limit to the measured transfer rate. A small response that arrived quickly is ignored, because
+        // it says nothing about the network's bandwidth.
         if (transferMs > TARGET_TRANSFER_MS || bytes >= maxResponseBytes / 4) {
             long maxBytes = Math.min(ReplicaServerVerticle.MAX_BYTES, 2L * maxResponseBytes);
             maxResponseBytes = (int) Math.clamp(bytes * TARGET_TRANSFER_MS / transferMs, MIN_RESPONSE_BYTES, maxBytes);
@@ -153,7 +157,7 @@ final class LeaderLink {
         unsent.clear();
     }
 
-    /** One connection. Its events are ignored once another has replaced it, or is about to. */
+    /** One connection to the leader. Its events are ignored once it is no longer the current connection. */
     private final class Connection implements ReplicaLink.Owner {
 
         private final ReplicaLink link;

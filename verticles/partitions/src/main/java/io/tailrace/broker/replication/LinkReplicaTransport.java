@@ -94,8 +94,8 @@ public final class LinkReplicaTransport implements ReplicaTransport {
     }
 
     /**
-     * Stops accepting fetches. The connections do so on their event loops, and the result completes on the given
-     * context.
+     * Stops accepting fetches from followers. Each connection does so on its own event loop; the returned future
+     * completes on the given context when all have.
      */
     private Future<?> end(Context context) {
         streams.stopAccepting();
@@ -105,7 +105,7 @@ public final class LinkReplicaTransport implements ReplicaTransport {
     }
 
     /** The connections of followers. */
-    private static final class Followers implements FollowerLink.Keeper {
+    private static final class Followers implements FollowerLink.Listener {
 
         private final Set<FollowerLink> open = ConcurrentHashMap.newKeySet();
         private final Map<Integer, FollowerLink> newest = new ConcurrentHashMap<>();
@@ -125,7 +125,7 @@ public final class LinkReplicaTransport implements ReplicaTransport {
         }
 
         @Override
-        public void cameFrom(int followerId, FollowerLink link) {
+        public void onFollowerIdentified(int followerId, FollowerLink link) {
             FollowerLink before = newest.put(followerId, link);
             if (before != null) {
                 before.close();
@@ -133,7 +133,7 @@ public final class LinkReplicaTransport implements ReplicaTransport {
         }
 
         @Override
-        public void gone(FollowerLink link) {
+        public void onClosed(FollowerLink link) {
             open.remove(link);
             newest.values().remove(link);
         }

@@ -10,26 +10,38 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Copies the replicas that move here from one leader in small pieces, between the fetches of new records.
+ * Schedules the fetches of replicas that a reassignment moves to this node, so that they do not delay the replication
+ * of new records.
  *
- * <p>One fetch carries all partitions of a pair of nodes, and producers wait until its response is synced. So a moving
- * replica is left out of most fetches, and is included only in a "piece": a fetch with a small size limit. After a
- * piece, the other partitions have the connection for as long as the piece took.
+ * <p>One fetch carries all partitions that this node replicates from a leader, and producers wait until its response is
+ * synced. So a moving replica is left out of most fetches. It is included only in a <em>piece</em>: a fetch with a
+ * small size limit. After a piece, the other partitions have the connection to themselves for as long as the piece
+ * took.
  *
- * <p>Pieces grow until they copy at least twice as fast as producers write to the moving partitions. On a busy node a
- * fetch takes long, so pieces of a fixed size would never catch up.
+ * <p>Pieces grow until they copy at least twice as fast as producers write to the moving partitions. On a busy node
+ * each fetch takes long, so pieces of a fixed size might never catch up.
  *
- * <p>A replica that has reached the leader's high watermark never waits, because acknowledgements already depend on it.
+ * <p>A moving replica that has reached the leader's high watermark is included in every fetch, because acknowledgements
+ * already wait for it.
  */
 final class MovePieces {
 
-    /** A position waits at most this long before the rate is checked again, since the rate can change. */
+    /**
+     * A moving replica that is held back by the rate limit is checked again after at most this time, because the limit
+     * can be changed at run time.
+     */
     private static final long RECHECK_MS = 200;
 
-    /** Limits the pause after a piece, whose duration may include a wait at the leader. */
+    /**
+     * The maximum pause between two fetches of moving replicas. The pause normally equals the duration of the last such
+     * fetch, but that may include a long wait for records at the leader.
+     */
     private static final long MAX_PAUSE_MS = 100;
 
-    /** A moving replica's fetch offset, and the high watermark in the response to it. */
+    /**
+     * The last fetch offset of a replica that is moving to this node, and the leader's high watermark in the response
+     * to that fetch.
+     */
     private record Progress(long fetchOffset, long highWatermark) {}
 
     private final CopyPace pace;
@@ -42,17 +54,23 @@ final class MovePieces {
     private long beganAtMs;
     private long pauseEndMs;
 
-    /** The size of the last response that carried no moving replicas. */
+    /** The size of the last response to a fetch that left out the replicas that are moving to this node. */
     private int otherBytes;
 
-    /** The piece size that is needed to copy faster than the producers write. */
-    private long gainingBytes;
+    /**
+     * The size limit that fetches of moving replicas need in order to copy faster than producers write to those
+     * partitions.
+     */
+    private long catchUpBytes;
 
     MovePieces(CopyPace pace) {
         this.pace = pace;
     }
 
-    /** Accepts the shards' current positions, and returns those of the next fetch. */
+    /**
+     * Takes the fetch positions that the shards offer, and returns those to send in the next fetch. Replicas that are
+     * moving to this node are held back until their next fetch is due.
+     */
     List<FollowerTurn.Position> select(List<FollowerTurn.Position> positions, long nowMs) {
         List<FollowerTurn.Position> others = new ArrayList<>(positions.size());
         for (FollowerTurn.Position position : positions) {
@@ -84,22 +102,26 @@ final class MovePieces {
     }
 
     /**
-     * Returns true if the last {@link #select} chose a piece, whose moving replicas must stay first in the fetch. The
-     * leader fills a response from the front.
+     * Returns true if the fetch that {@link #select} last chose includes replicas that are moving to this node. They
+     * must stay first in the request, because the leader fills its size-limited response in request order.
      */
     boolean isUnderWay() {
         return isUnderWay;
     }
 
     /**
-     * Returns the size limit of a piece. It grows with the other traffic, so that busy producers cannot starve a move.
+     * Returns the size limit for a fetch that includes moving replicas. It is at least the size of the last ordinary
+     * response, so that busy producers cannot starve a reassignment.
      */
     int maxBytes() {
         return (int) Math.min(
-                ReplicaServerVerticle.MAX_BYTES, Math.max(Math.max(pace.pieceBytes(), gainingBytes), otherBytes));
+                ReplicaServerVerticle.MAX_BYTES, Math.max(Math.max(pace.pieceBytes(), catchUpBytes), otherBytes));
     }
 
-    /** Returns the time at which the next piece is due, or {@code Long.MAX_VALUE} if no moving replica waits. */
+    /**
+     * Returns the time at which the replicas that are moving to this node should next be fetched, or
+     * {@code Long.MAX_VALUE} if none is waiting.
+     */
     long dueAtMs(long nowMs) {
         if (waiting.isEmpty()) {
             return Long.MAX_VALUE;
@@ -129,8 +151,8 @@ final class MovePieces {
     }
 
     /**
-     * Adjusts the piece size, by comparing the offsets that the previous piece copied with those that producers have
-     * written since.
+     * Adjusts the size limit for fetches of moving replicas. It doubles if the last such fetch copied fewer than twice
+     * the offsets that producers wrote meanwhile, and otherwise shrinks slowly.
      */
     private void resize(List<FollowerTurn.Answer> answers) {
         long copied = 0;
@@ -142,10 +164,13 @@ final class MovePieces {
                 produced += it.answer().highWatermark() - last.highWatermark;
             }
         }
-        gainingBytes = copied < 2 * produced ? 2L * maxBytes() : gainingBytes * 7 / 8;
+        catchUpBytes = copied < 2 * produced ? 2L * maxBytes() : catchUpBytes * 7 / 8;
     }
 
-    /** Drops the waiting positions, because the shards will return all positions again. */
+    /**
+     * Drops the held-back fetch positions of moving replicas. Called when the fetch session ends, because the shards
+     * then offer all positions again.
+     */
     void forget() {
         waiting.clear();
     }

@@ -15,7 +15,7 @@ public final class ReplicaFetcherVerticle extends VerticleBase {
 
     private final ReplicaPorts ports;
     private final CopyPace pace;
-    private final LeaderChanges news;
+    private final LeaderChanges leaderChanges;
     private final Map<Integer, LeaderFetcher> fetchers = new HashMap<>();
 
     private boolean imageScheduled;
@@ -23,7 +23,7 @@ public final class ReplicaFetcherVerticle extends VerticleBase {
 
     public ReplicaFetcherVerticle(ReplicaPorts ports) {
         this.ports = ports;
-        this.news = new LeaderChanges(ports.nodeId());
+        this.leaderChanges = new LeaderChanges(ports.nodeId());
         this.pace = new CopyPace(
                 ports.nodeId(), ports.recopyBytesPerSecond(), ports.moveBytesPerSecond(), System.currentTimeMillis());
     }
@@ -54,9 +54,9 @@ public final class ReplicaFetcherVerticle extends VerticleBase {
         if (stopping || ports.brokerEpoch() < 0) {
             return;
         }
-        for (int leader : news.since(ports.metadata().image())) {
+        for (int leader : leaderChanges.since(ports.metadata().image())) {
             fetchers.computeIfAbsent(leader, node -> new LeaderFetcher(vertx, ports, node, pace))
-                    .nudge();
+                    .wakeUp();
         }
     }
 

@@ -26,16 +26,19 @@ import org.slf4j.LoggerFactory;
  * One connection between two nodes that carries {@link ReplicaMessage}s: an int32 length, then {@link ReplicaCodec}'s
  * bytes.
  *
- * <p>The link precedes Vert.x's handler in the pipeline, because that would copy each buffer to the heap. Records go to
- * the socket from the buffer that they were read into, and a received frame is assembled once and not copied until it
- * is in the log. Vert.x's handler still sees the end of each read, at which it flushes the handshake. On an encrypted
- * connection the link also precedes Netty's TLS handler, and uses {@link TlsRecords} instead.
+ * <p>The link is inserted before Vert.x's handler in the Netty pipeline, because that handler would copy each buffer to
+ * the heap. Records go to the socket from the buffer that they were read into, and a received frame is assembled once
+ * and not copied until it is in the log. Vert.x's handler still sees the end of each read, at which it flushes the
+ * handshake. On an encrypted connection the link also precedes Netty's TLS handler, and uses {@link TlsRecords}
+ * instead.
  *
  * <p>Confined to one event loop, except for the methods that are marked thread-safe.
  */
 final class ReplicaLink extends ChannelInboundHandlerAdapter {
 
-    /** The leader's or the follower's end of the connection. */
+    /**
+     * The receiver of this connection's messages and events: either the leader's or the follower's side of replication.
+     */
     interface Owner {
 
         /** @param frame the buffer that holds the message's records; the owner must release it */
@@ -51,8 +54,8 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaLink.class);
 
     /**
-     * Frames are practically unlimited, because only the producer's limit bounds a batch. Memory is allocated as the
-     * bytes arrive.
+     * The frame size is practically unlimited, because a response must hold any batch that the leader has accepted from
+     * a producer. This is safe because memory is allocated only as the bytes arrive.
      */
     private static final int MAX_FRAME_BYTES = Integer.MAX_VALUE - Integer.BYTES;
 
@@ -72,7 +75,8 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Takes the connection over, on its event loop. Neither side may send anything between the handshake and this call.
+     * Installs a link in the pipeline of an established connection. Call this on the connection's event loop. Neither
+     * side may send anything between the handshake and this call.
      */
     static ReplicaLink over(ChannelHandlerContext last, Owner owner) {
         ChannelHandlerContext tls = last.pipeline().context(SslHandler.class);
@@ -87,7 +91,10 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
         tls = handshaken == null ? null : new TlsRecords(handshaken.engine(), channel);
     }
 
-    /** Returns the buffer for the next read of the socket, or null for a small one. Ciphertext of a large frame gets a large buffer, which saves reads. */
+    /**
+     * Returns the buffer into which the socket should read next, or null to use a small default buffer. With TLS, a
+     * large buffer is returned while a frame is incomplete, which saves read calls.
+     */
     @Nullable
     ByteBuf target() {
         if (tls == null) {
@@ -148,8 +155,8 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Swallows this event, because later handlers would flush through the idle TLS handler twice for each write. No
-     * flow control is needed, since only one fetch is in flight.
+     * Does not pass this event on. Later handlers would react by flushing through Netty's TLS handler, which this link
+     * bypasses, twice for each write. No flow control is needed, because only one fetch is in flight.
      */
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext channel) {}

@@ -24,7 +24,7 @@ public record ReplicaPorts(
         long recopyBytesPerSecond,
         long moveBytesPerSecond) {
 
-    /** Creates an instance without a limit for replicas that move here. */
+    /** Creates an instance without a rate limit for replicas that a reassignment moves to this node. */
     public ReplicaPorts(
             int nodeId,
             Uuid incarnationId,
@@ -36,7 +36,7 @@ public record ReplicaPorts(
         this(nodeId, incarnationId, bus, metadata, transport, replicaLagMaxMs, recopyBytesPerSecond, 0);
     }
 
-    /** Returns the broker epoch of this start of the node, or -1 while the image does not know it. */
+    /** Returns the broker epoch of this process, or -1 while the metadata does not contain its registration yet. */
     long brokerEpoch() {
         return metadata.image().brokerEpoch(nodeId, incarnationId);
     }

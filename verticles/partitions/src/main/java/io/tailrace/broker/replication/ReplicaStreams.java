@@ -6,7 +6,10 @@ import io.netty.channel.RecvByteBufAllocator;
 import io.vertx.core.Future;
 import java.util.function.Consumer;
 
-/** Opens and accepts the byte streams of replication. A stream is represented by the last handler of its pipeline. */
+/**
+ * Opens and accepts the connections between followers and leaders. A connection is represented by the context of the
+ * last handler in its Netty pipeline.
+ */
 public interface ReplicaStreams {
 
     /** Connects to a node. The future completes on the stream's event loop, which is the caller's. */

@@ -57,7 +57,7 @@ public interface ReplicaTransport {
     /**
      * Serves the messages of followers on the calling context.
      *
-     * @param fetches the transport releases the responses that this returns
+     * @param fetches handles a fetch; the transport releases each response after sending it
      * @return a future that completes when followers can reach this node
      */
     Future<Service> serve(

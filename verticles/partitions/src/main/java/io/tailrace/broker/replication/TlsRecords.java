@@ -31,7 +31,9 @@ final class TlsRecords {
     /** Type, version and length of a TLS record. */
     private static final int HEADER_BYTES = 5;
 
-    /** Ciphertext is flushed in pieces of this size, while it is still in the cache. */
+    /**
+     * Ciphertext is written to the socket in chunks of this size, so that it is still in the CPU cache when it is sent.
+     */
     private static final int PIECE_BYTES = 128 * 1024;
 
     /** An upper bound of the bytes that encryption adds to a record. TLS 1.3 in the JVM adds 38. */
@@ -42,7 +44,10 @@ final class TlsRecords {
     private final ByteBuffer incoming;
     private final ByteBuffer outgoing;
 
-    /** @param socket a place in the pipeline between the socket and the {@code SslHandler} */
+    /**
+     * @param socket the context of a handler between the socket and the {@code SslHandler}, so that writes through it
+     *     bypass the {@code SslHandler}
+     */
     TlsRecords(SSLEngine engine, ChannelHandlerContext socket) {
         this.engine = engine;
         this.socket = socket;
@@ -84,10 +89,11 @@ final class TlsRecords {
     }
 
     /**
-     * Decrypts each record that these bytes complete, and keeps the rest.
+     * Decrypts each TLS record that these bytes complete, and keeps an incomplete record for the next call.
      *
-     * @param targets supplies a retained buffer that the next plaintext belongs in, or null
-     * @param reader takes over each buffer with plaintext
+     * @param targets supplies a retained buffer into which the next plaintext should be decrypted, or null to allocate
+     *     one
+     * @param reader receives each buffer with plaintext, and must release it
      * @return false if the other side has closed the connection
      */
     boolean read(ByteBuf encrypted, Supplier<@Nullable ByteBuf> targets, Consumer<ByteBuf> reader) throws SSLException {
@@ -145,7 +151,10 @@ final class TlsRecords {
         return true;
     }
 
-    /** Runs the handshake messages of a key update, which happens after 128 GiB. */
+    /**
+     * Performs any handshake work that the TLS engine asks for in mid-connection. That happens for a key update, after
+     * 128 GiB.
+     */
     private void continueProtocol() throws SSLException {
         for (Runnable task = engine.getDelegatedTask(); task != null; task = engine.getDelegatedTask()) {
             task.run();
