@@ -6,11 +6,11 @@ public enum AppendOrigin {
     /** A producer. Batches are fully validated, and get offsets and a leader epoch. */
     CLIENT,
     /**
-     * The gateway, on behalf of browsers. Like a producer, but it may resend records much later and in different
-     * batches; see {@link io.tailrace.log.producer.ProducerStates}.
+     * The WebSocket gateway, on behalf of browsers. It is validated like a producer, but may resend records much later
+     * and grouped into different batches; see {@link io.tailrace.log.producer.ProducerStates}.
      */
     GATEWAY,
-    /** A coordinator of this node, or a transaction marker: offsets are assigned, control batches are allowed. */
+    /** A coordinator on this node, or a transaction marker. The batches get offsets, and may be control batches. */
     COORDINATOR,
     /** A follower that copies its leader's log. Offsets and epochs are kept; only integrity and order are checked. */
     REPLICATION;

@@ -4,11 +4,14 @@ package io.tailrace.log;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The result of {@link PartitionLog#append}. No result implies durability; see {@link ShardLog}. */
+/**
+ * The result of {@link PartitionLog#append}. Even a successful append is not durable yet; {@link ShardLog} describes
+ * when it is.
+ */
 public sealed interface AppendResult {
 
     /**
-     * The batches have their offsets and are written by the end of the turn.
+     * The batches were assigned offsets. {@link ShardLog#endTurn} writes them to the segment.
      *
      * @param baseOffset offset of the first record
      * @param endOffset exclusive: one past the last record
@@ -19,9 +22,11 @@ public sealed interface AppendResult {
             implements AppendResult {}
 
     /**
-     * An idempotent producer resent batches that are already in the log at these offsets. If their position is no
-     * longer known, {@code baseOffset} is -1 and {@code endOffset} belongs to a later batch. Like an append, they may
-     * be acknowledged once {@link PartitionLog#durableEndOffset} reaches {@code endOffset}.
+     * An idempotent producer has resent batches that are already in the log, at these offsets.
+     *
+     * <p>If the original offsets are no longer known, {@code baseOffset} is -1, and {@code endOffset} is that of a
+     * later batch of the producer. In both cases the request may be acknowledged once
+     * {@link PartitionLog#durableEndOffset} reaches {@code endOffset}.
      */
     record Duplicate(long baseOffset, long endOffset, long logAppendTimeMs, long logStartOffset)
             implements AppendResult {}
@@ -43,6 +48,10 @@ public sealed interface AppendResult {
         }
     }
 
-    /** @param index the zero-based index of the record in the request */
+    /**
+     * The reason why one record was rejected.
+     *
+     * @param index the zero-based index of the record in the request
+     */
     record RecordError(int index, String message) {}
 }

@@ -18,9 +18,10 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Adds a shard's checkpoints to sync tickets. A full checkpoint is written periodically. In between, incremental ones
- * cover only changed partitions ({@link CheckpointTiers}), so creating a log does not get slower as the number of logs
- * grows.
+ * Decides which checkpoint files a shard writes, and adds them to its next {@link SyncTicket}.
+ *
+ * <p>A full checkpoint of all logs is written periodically. In between, incremental checkpoints cover only the changed
+ * partitions ({@link CheckpointTiers}), so creating a log does not get slower as the number of logs grows.
  */
 final class CheckpointWriter {
 
@@ -28,20 +29,21 @@ final class CheckpointWriter {
     private final List<LogDirectory> logDirs;
     private final Map<TopicPartition, PartitionLog> logs;
     private final CheckpointTiers tiers = new CheckpointTiers();
-    private final List<PartitionLog> notedBefore = new ArrayList<>(0);
-    // Deleted partitions that no checkpoint on disk reflects yet. The second set is the subset that the checkpoint
-    // being written reflects.
+    private final List<PartitionLog> logsWithTruncationNote = new ArrayList<>(0);
+    // `deleted` holds the deleted partitions that a checkpoint on disk may still list. `deletedInTicket` is the subset
+    // whose deletion the checkpoint in flight records.
     private final Set<TopicPartition> deleted = new LinkedHashSet<>();
     private final Set<TopicPartition> deletedInTicket = new LinkedHashSet<>();
 
     private final Map<TopicPartition, Long> startsInTicket = new HashMap<>(0);
 
-    /**
-     * True if a full checkpoint is on disk or in the current ticket. Incremental checkpoints need one as their base.
-     */
+    /** True if a full checkpoint is on disk or is being written. Incremental checkpoints need one as their base. */
     private boolean hasFullCheckpoint;
 
-    /** True if some log is synced beyond its checkpointed recovery point. */
+    /**
+     * True if a new checkpoint would advance some log's recovery point, because the log has been synced since the last
+     * one.
+     */
     private boolean isOutdated = true;
 
     /** @param logs a live view of the shard's logs */
@@ -63,12 +65,12 @@ final class CheckpointWriter {
         return deleted.contains(partition);
     }
 
-    /** Records that a log was synced beyond its checkpointed recovery point. */
+    /** Records that a log has been synced further, so that the next periodic checkpoint must be written. */
     void outdated() {
         isOutdated = true;
     }
 
-    /** Requests a full checkpoint with the next ticket if any recovery point has advanced. */
+    /** Requests a full checkpoint with the next sync, if any log has been synced further since the last one. */
     void requestIfOutdated() {
         if (isOutdated) {
             state.requestCheckpoint();
@@ -123,8 +125,8 @@ final class CheckpointWriter {
     }
 
     /**
-     * Returns an incremental checkpoint of these partitions. Partitions that are not in this directory are marked as
-     * gone.
+     * Builds an incremental checkpoint of these partitions for one log directory. A partition whose log is not in that
+     * directory gets a tombstone entry.
      */
     private ShardCheckpoint changes(LogDirectory logDir, Collection<TopicPartition> partitions) {
         List<PartitionLog> here = new ArrayList<>();
@@ -145,7 +147,7 @@ final class CheckpointWriter {
         for (PartitionLog log : here) {
             log.state().syncs().checkpointing();
             if (log.state().syncs().takeTruncationNote()) {
-                notedBefore.add(log);
+                logsWithTruncationNote.add(log);
             }
             entries.add(new ShardCheckpoint.Entry(
                     log.topicPartition(), log.topicId(), log.state().position()));
@@ -154,10 +156,13 @@ final class CheckpointWriter {
         return new ShardCheckpoint(state.nextCheckpointSequence(), entries);
     }
 
-    /** Called after a ticket was synced, whether or not it held a checkpoint. */
+    /**
+     * Called after each successful foreground sync. If it wrote a checkpoint, this drops the state that was kept until
+     * that checkpoint became durable.
+     */
     void synced() {
-        notedBefore.forEach(log -> log.tickets().forgetCut());
-        notedBefore.clear();
+        logsWithTruncationNote.forEach(log -> log.tickets().deleteTruncationNote());
+        logsWithTruncationNote.clear();
         deleted.removeAll(deletedInTicket);
         deletedInTicket.clear();
         startsInTicket.forEach(state.movedStarts()::remove);
@@ -165,16 +170,18 @@ final class CheckpointWriter {
     }
 
     /**
-     * Called when the ticket's checkpoint may not have been written. The previous one is still valid. The next
-     * checkpoint is a full one, written at its regular time.
+     * Called when writing a checkpoint may have failed. The previous checkpoint is still valid. The next one will be a
+     * full checkpoint, at its regular time.
      */
     void failed() {
         hasFullCheckpoint = false;
         isOutdated = true;
-        notedBefore.forEach(log -> log.state().syncs().truncationNoted());
-        notedBefore.clear();
+        logsWithTruncationNote.forEach(log -> log.state().syncs().truncationNoted());
+        logsWithTruncationNote.clear();
         deletedInTicket.clear();
-        state.movedStarts().clear(); // stop waiting for the new log starts to be stored: deleting records frees space
+        // Treat the raised log start offsets as stored, so that DeleteRecords can complete on a full disk and free
+        // space.
+        state.movedStarts().clear();
         startsInTicket.clear();
     }
 
@@ -182,7 +189,7 @@ final class CheckpointWriter {
      * Writes a full checkpoint of the directory and the clean-shutdown marker for it. Blocks until both are durable.
      */
     void writeClean(LogDirectory logDir) {
-        Disk disk = state.bench().disk();
+        Disk disk = state.resources().disk();
         byte[] content = fullCheckpoint(logDir).encode();
         DurableFile.write(disk, file(logDir), content);
         incrementalFiles(logDir).forEach(disk::delete);

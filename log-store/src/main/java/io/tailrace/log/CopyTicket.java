@@ -12,15 +12,18 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Called after a sync ticket has completed, whether or not it wrote a checkpoint. */
+/**
+ * A chunk of a log's files to copy to another log directory, as part of a {@link LogMove}. The shard thread creates it,
+ * another thread runs {@link #copy}, and the shard thread then passes it to {@link LogMoves#copied}.
+ */
 public final class CopyTicket {
 
-    /** An end position that means the end of the file. */
+    /** The value of {@link Part#to} that means: copy to the end of the file. */
     static final long WHOLE = Long.MAX_VALUE;
 
     private static final int BUFFER_BYTES = 1 << 18;
 
-    /** Bytes {@code [from, to)} of a file. */
+    /** The byte range {@code [from, to)} of one file to copy. */
     record Part(String name, long from, long to) {}
 
     private final Disk disk;
@@ -28,13 +31,13 @@ public final class CopyTicket {
     private final Path target;
     private final List<Part> parts;
     private final long copiedEndOffset;
-    // Written by the copying thread, and read by the shard thread after the ticket returns. The handoff establishes
-    // happens-before.
+    // The following fields need no synchronization. The copying thread writes them, and the shard thread reads them
+    // only after this object has been handed back.
     private long bytes;
     private @Nullable StorageException fault = new StorageException(Kind.IO, "the copy did not finish");
     private boolean isTargetAtFault;
 
-    /** @param copiedEndOffset the exclusive end offset of the copy after this ticket */
+    /** @param copiedEndOffset the offset up to which the log is copied once this chunk is done, exclusive */
     CopyTicket(Disk disk, Path source, Path target, List<Part> parts, long copiedEndOffset) {
         this.disk = disk;
         this.source = source;
@@ -67,7 +70,7 @@ public final class CopyTicket {
         return fault;
     }
 
-    /** Returns true if the failure occurred in the target directory. */
+    /** Returns true if the copy failed while writing to the target directory, and not while reading the source. */
     boolean isTargetAtFault() {
         return isTargetAtFault;
     }
@@ -91,7 +94,8 @@ public final class CopyTicket {
             from = disk.open(source.resolve(part.name()), OpenMode.READ);
         } catch (StorageException e) {
             if (e.kind() == Kind.NOT_FOUND) {
-                disk.delete(target.resolve(part.name())); // retention deleted the segment, or it has no such index
+                // the source file does not exist: retention has deleted the segment, or it has no index of this kind
+                disk.delete(target.resolve(part.name()));
                 return;
             }
             throw e;

@@ -9,20 +9,25 @@ import java.util.List;
 
 /**
  * Recovers one log after a crash. It runs when the log is first used or {@link ShardLog#recoverNext} reaches it, so a
- * node with ten thousand partitions serves before it has recovered any.
+ * node with ten thousand partitions can serve clients before it has recovered any.
  *
- * <p>Loading the log has already checked the batches above the recovery point and removed a torn end. This class
- * appends the journal entries that the segments lack, and sets the durable end. That end must not be lower than before
- * the crash, so data that is only in the segments is synced at once; usually there is none. A log without entries that
- * ends at its checkpoint is synced too: a truncation may not be on disk, and its batches could reappear among new ones.
- * Data that is also in the journal is still durable, as is any truncation before it. A background sync covers those
- * segments later, and then the log no longer needs the old journal.
+ * <p>Loading the log has already checked the batches above the recovery point and removed a torn tail. This class
+ * appends the journal entries that the segments lack, and sets the durable end offset, which must not be lower than
+ * before the crash. There are three cases:
+ *
+ * <ul>
+ *   <li>Batches that are only in the segments are synced at once. Usually there are none.
+ *   <li>A log without journal entries is synced even if it ends at its recovery point. A truncation may not be on disk
+ *       yet, and the truncated batches could otherwise reappear among new ones.
+ *   <li>Batches that are also in the journal are still durable, and so is any truncation before them. A background sync
+ *       covers their segments later, after which the log no longer needs the old journal.
+ * </ul>
  *
  * @param entries the journal entries of this log, in order
  */
 record CrashRecovery(LogState state, Staging staging, List<JournalEntry> entries) {
 
-    /** Queues the logs that found the disk full for another attempt, if their directory has space again. */
+    /** Requeues the logs whose crash recovery failed on a full disk, if their log directory has free space again. */
     static void retryWhereSpaceIsFree(ShardState shard) {
         for (PartitionLog log : List.copyOf(shard.awaitingSpace())) {
             if (!log.awaitsSpace()) {
@@ -40,13 +45,18 @@ record CrashRecovery(LogState state, Staging staging, List<JournalEntry> entries
         }
     }
 
-    /** @param loaded the log, which was just loaded */
+    /**
+     * Replays the log's journal entries, and makes the recovered log durable.
+     *
+     * @param loaded the log, just loaded from its files
+     */
     void run(LoadedLog loaded) {
         long journaledEnd = replay(loaded);
         SyncState syncs = state.syncs();
         if (journaledEnd > 0) {
             syncs.journaledTo(
-                    Math.min(journaledEnd, state.logEndOffset())); // a later truncation must invalidate these entries
+                    // remember that the log has journal entries, so that a later truncation invalidates them
+                    Math.min(journaledEnd, state.logEndOffset()));
             syncs.journalSyncedTo(Math.min(journaledEnd, state.logEndOffset()));
         }
         boolean isDurable = journaledEnd > 0 && syncs.durableEndOffset() >= state.logEndOffset();
@@ -56,7 +66,7 @@ record CrashRecovery(LogState state, Staging staging, List<JournalEntry> entries
         segments.unsynced().directory();
         if (isDurable) {
             if (loaded.wasCut()) {
-                syncs.filesChanged(); // the next append syncs the truncation too
+                syncs.filesChanged(); // loading has cut off a torn tail; sync that truncation with the next append
             }
         } else if (state.config().flush().syncsEveryBatch()) {
             sync(loaded);
@@ -71,8 +81,8 @@ record CrashRecovery(LogState state, Staging staging, List<JournalEntry> entries
     }
 
     /**
-     * Appends the entries that the segments lack. Returns the end offset of the log's journal entries, or 0 if it has
-     * none.
+     * Appends the batches from the journal that the segments lack. Returns the end offset of the log's last valid
+     * journal entry, or 0 if it has none.
      */
     private long replay(LoadedLog loaded) {
         long journaledEnd = 0;
@@ -82,7 +92,8 @@ record CrashRecovery(LogState state, Staging staging, List<JournalEntry> entries
             }
             if (entry.endOffset() > state.nextOffset()) {
                 if (entry.startOffset() > state.nextOffset()) {
-                    break; // a gap: an earlier entry was torn, so neither entry was ever synced
+                    // Stop at a gap. An earlier entry was torn, so this one was never synced or acknowledged either.
+                    break;
                 }
                 stage(loaded, entry);
             }
@@ -97,7 +108,8 @@ record CrashRecovery(LogState state, Staging staging, List<JournalEntry> entries
 
     private void stage(LoadedLog loaded, JournalEntry entry) {
         if (state.nextOffset() > entry.startOffset() && loaded.segments().sizeBytes() == 0 && staging.isEmpty()) {
-            // The log starts inside a batch that the segments lost, so restart them at the batch's base offset.
+            // The segments are empty, and the log start offset lies inside this journaled batch. Restart them at the
+            // batch's base offset, so that the whole batch can be appended.
             loaded.segments().restartAt(entry.startOffset());
             state.endAt(entry.startOffset());
         }

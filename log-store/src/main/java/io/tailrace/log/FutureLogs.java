@@ -15,29 +15,39 @@ import java.util.regex.Pattern;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Names the copies of logs that are moving to another log directory, and resolves them at startup.
+ * Names the directories of "future" logs, the copies that are made while a log moves to another log directory, and
+ * cleans them up at startup.
  *
- * <p>A copy keeps its future name until the original has been renamed, and only a complete copy has a topic id. So
- * after a crash the log is the directory with the partition's name or, if there is none, the complete copy.
+ * <p>A copy keeps its future name until the original has been renamed away, and only a complete copy has a topic id
+ * file. So after a crash, the valid log is the directory with the partition's name or, if there is none, the complete
+ * copy.
  */
 final class FutureLogs {
 
-    /** The same suffix as in Kafka. */
+    /** The suffix of a copy's directory name, the same as in Kafka. */
     private static final String SUFFIX = "-future";
 
     private static final Pattern NAME = Pattern.compile("(.+)-(\\d{1,9})\\.[0-9a-fx]+" + SUFFIX);
 
-    /** @param log the directory name that the copy gets after the move */
+    /**
+     * A complete copy of a log that was found at startup.
+     *
+     * @param log the directory name that the copy gets when it replaces the original
+     */
     private record Copy(Path logDir, String name, String log) {}
 
     private FutureLogs() {}
 
-    /** @param unique a token that no earlier directory name contained */
+    /**
+     * Returns the directory name for a copy of the partition's log.
+     *
+     * @param unique a token that no earlier directory name has contained
+     */
     static String name(TopicPartition partition, String unique) {
         return partition + "." + unique + SUFFIX;
     }
 
-    /** Returns the partition of a copy's directory name, or empty for any other name. */
+    /** If the name is that of a future log's directory, returns its partition; otherwise returns empty. */
     static Optional<TopicPartition> partition(String name) {
         Matcher matcher = NAME.matcher(name);
         return matcher.matches()
@@ -46,8 +56,9 @@ final class FutureLogs {
     }
 
     /**
-     * Promotes each complete copy whose original is gone, and marks the other copies as incomplete. Does nothing if a
-     * directory is unreadable, because the original may be there.
+     * Finishes or rolls back the log moves that a crash has interrupted. A complete copy replaces its original if that
+     * is gone; otherwise it is marked as incomplete. Does nothing if a log directory is unreadable, because an original
+     * may be in it.
      */
     static void settle(Disk disk, List<Path> directories) {
         Set<String> logs = new HashSet<>();

@@ -11,32 +11,34 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * Decides from the files of an unloaded log when to load it, so that retention can delete its segments.
+ * Computes when retention will next have work in a log that is not loaded, from its files alone, so that the log is
+ * loaded only then.
  *
- * <p>Retention follows the timestamps of the records. Until a log has been loaded once, only a lower bound of them is
- * known, so it may be loaded early but never late.
+ * <p>Retention depends on record timestamps. For a log that has never been loaded, only a lower bound of them is known.
+ * So a log may be loaded too early, but never too late.
  */
 final class IdleRetention {
 
     private IdleRetention() {}
 
-    /** Stands for the first segment's timestamp if the log was never loaded. */
+    /** Passed as the first segment's timestamp if the log has never been loaded, so that the timestamp is not known. */
     static final long UNKNOWN = Long.MIN_VALUE;
 
     private static final int TIME_INDEX_ENTRY_BYTES = 12;
 
-    /** The due time of a log in which nothing can expire until it is used again. */
+    /** The result of {@link #dueMs} for a log in which nothing can expire until it is used again. */
     static final long NEVER = Long.MAX_VALUE;
 
     /**
-     * Returns the time from which retention may find something to delete, or {@link #NEVER}. It holds until the log is used.
+     * Returns the earliest time at which retention may find a segment to delete, or {@link #NEVER}. The result stays
+     * valid until the log is used.
      *
      * @param firstSegmentMs the greatest timestamp of the first segment, -1 if it has none, or {@link #UNKNOWN}
      */
     static long dueMs(Disk disk, Path directory, RetentionConfig config, long logStartOffset, long firstSegmentMs) {
         SegmentListing listing = new SegmentListing(disk, directory);
         if (listing.names().stream().anyMatch(name -> name.endsWith(SegmentFiles.DELETED))) {
-            return 0; // the previous process left deleted files; loading the log removes them
+            return 0; // due now: the previous process has left *.deleted files, which loading the log removes
         }
         long[] bases = listing.offsets(SegmentFiles.LOG);
         if (bases.length == 0) {
@@ -64,8 +66,8 @@ final class IdleRetention {
     }
 
     /**
-     * Estimates a segment's newest timestamp. The file's modification time replaces missing timestamps, and caps the
-     * value of a corrupt index.
+     * Returns a lower bound of a segment's newest timestamp, from its time index or its first batch. It uses the file's
+     * modification time if there is no timestamp, or if the timestamp is later, as it may be in a corrupt index.
      */
     private static long lowerBoundMs(Disk disk, SegmentListing listing, long base, boolean mayHaveTimestamps) {
         Path segment = listing.directory().resolve(SegmentFiles.name(base, SegmentFiles.LOG));

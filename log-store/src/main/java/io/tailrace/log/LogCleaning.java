@@ -28,12 +28,16 @@ import java.util.OptionalDouble;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The compaction state of one log. It creates snapshots for the cleaner, swaps in cleaned segments, and tracks the
- * cleaned offset. A {@link io.tailrace.log.compaction.CompactionTask} does the work on another thread.
+ * The compaction state of one log. It describes the log's segments to the cleaner, swaps in cleaned segments, and
+ * tracks the offset up to which the log is compacted. A {@link io.tailrace.log.compaction.CompactionTask} does the work
+ * on another thread.
  */
 final class LogCleaning {
 
-    /** How often an idle log is checked for compaction, which can become due by time alone. */
+    /**
+     * How often a log that is not loaded is checked for compaction. Compaction can become due without any write, just
+     * because time passes.
+     */
     private static final long IDLE_CHECK_INTERVAL_MS = 3_600_000;
 
     private static final long NEVER = -1;
@@ -49,12 +53,12 @@ final class LogCleaning {
         this.cleanedEndOffset = cleanedEndOffset;
     }
 
-    /** Returns the exclusive end offset of the compacted part. */
+    /** Returns the offset up to which the log has been compacted, exclusive. */
     long cleanedEndOffset() {
         return cleanedEndOffset;
     }
 
-    /** See {@link PartitionLog#dirtyRatio}. */
+    /** Implements {@link PartitionLog#dirtyRatio}: returns the uncompacted fraction of the log if compaction is due. */
     OptionalDouble dirtyRatio(long highWatermark, long nowMs) {
         if (isPaused || !state.config().compaction().compacts() || state.fault() != null) {
             return OptionalDouble.empty();
@@ -68,7 +72,7 @@ final class LogCleaning {
         return plan.isDue() ? OptionalDouble.of(plan.dirtyRatio()) : OptionalDouble.empty();
     }
 
-    /** See {@link PartitionLog#mayBeDirty}. */
+    /** Implements {@link PartitionLog#mayBeDirty}: checks, without loading the log, whether it may need compaction. */
     boolean mayBeDirty(long nowMs) {
         if (isPaused || !state.config().compaction().compacts() || state.fault() != null) {
             return false;
@@ -81,8 +85,8 @@ final class LogCleaning {
         if (isKnown) {
             return false;
         }
-        SegmentListing listing =
-                new SegmentListing(state.shard().bench().disk(), state.files().directory());
+        SegmentListing listing = new SegmentListing(
+                state.shard().resources().disk(), state.files().directory());
         boolean hasSealed = listing.offsets(SegmentFiles.LOG).length > 1;
         if (!hasSealed) {
             checkedAtMs = nowMs;
@@ -90,7 +94,7 @@ final class LogCleaning {
         return hasSealed;
     }
 
-    /** See {@link PartitionLog#claimForCleaning}. */
+    /** Implements {@link PartitionLog#claimForCleaning}: returns a plan for a compaction pass if one is due. */
     Optional<ClaimedPlan> claim(long highWatermark, long nowMs) {
         if (dirtyRatio(highWatermark, nowMs).isEmpty()) {
             return Optional.empty();
@@ -138,13 +142,13 @@ final class LogCleaning {
     }
 
     /**
-     * See {@link PartitionLog#takeIn}.
+     * Implements {@link PartitionLog#takeIn}: replaces segments with their compacted version.
      *
-     * <p>Blocks for a few renames and directory syncs. If one of them fails, only the next start can find out which segments
-     * exist, so the log goes offline.
+     * <p>Blocks for a few renames and directory syncs. If one of them fails, the log goes offline, because only the
+     * recovery at the next start can tell which segments exist.
      */
     boolean takeIn(CleaningClaim presented, Replacement replacement) {
-        Disk disk = state.shard().bench().disk();
+        Disk disk = state.shard().resources().disk();
         Path directory = state.files().directory();
         if (!isHeld(presented)) {
             return false;
@@ -157,7 +161,8 @@ final class LogCleaning {
                 .map(Segment::baseOffset)
                 .toList();
         if (!replacement.fits(sealed) || !SegmentSwap.isReady(disk, directory, replacement)) {
-            revokeClaim(); // the remaining replacements depend on this one
+            // abort the whole compaction pass, because its later segments may be swapped in only after this one
+            revokeClaim();
             return false;
         }
         segments.replace(
@@ -172,7 +177,7 @@ final class LogCleaning {
         return true;
     }
 
-    /** See {@link PartitionLog#cleanedTo}. */
+    /** Implements {@link PartitionLog#cleanedTo}: records the end of a finished compaction pass. */
     boolean cleanedTo(CleaningClaim presented, long endOffset) {
         if (!isHeld(presented)) {
             return false;
@@ -187,12 +192,12 @@ final class LogCleaning {
         return claim == presented && !presented.isVoid() && state.fault() == null;
     }
 
-    /** Returns true while a pass is running or a move is copying the segments. */
+    /** Returns true while the log is being compacted, or compaction is paused because the log is being moved. */
     boolean isBusy() {
         return isPaused || (claim != null && !claim.isVoid());
     }
 
-    /** Revokes the current claim, so that a running pass can no longer change the log. */
+    /** Aborts a running compaction pass, so that its results can no longer be applied to the log. */
     void revokeClaim() {
         CleaningClaim given = claim;
         claim = null;
@@ -201,7 +206,10 @@ final class LogCleaning {
         }
     }
 
-    /** Keeps the segments unchanged until {@link #resume}, while they are copied. */
+    /**
+     * Aborts and suspends compaction until {@link #resume}, so that the segments do not change while they are copied to
+     * another directory.
+     */
     void pause() {
         revokeClaim();
         isPaused = true;
@@ -212,8 +220,8 @@ final class LogCleaning {
     }
 
     /**
-     * Handles a truncation to {@code endOffset}. Records appended from there on are dirty, so that their tombstones are
-     * applied to older records.
+     * Handles a truncation of the log to {@code endOffset}. Records that are appended from there on count as not yet
+     * compacted, so that their tombstones still remove older records.
      */
     void cutTo(long endOffset) {
         revokeClaim();

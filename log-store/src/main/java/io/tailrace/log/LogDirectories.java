@@ -50,15 +50,17 @@ public final class LogDirectories {
     private static final Pattern PARTITION = Pattern.compile("(.+)-(\\d{1,9})");
 
     /**
-     * @param entry the partition's checkpoint entry, or null
-     * @param sequence the sequence of the checkpoint that holds the entry
+     * A partition directory that was found at startup.
+     *
+     * @param entry the partition's latest checkpoint entry, or null
+     * @param sequence the sequence number of the checkpoint that holds the entry
      */
     record Found(TopicPartition partition, ShardCheckpoint.@Nullable Entry entry, long sequence, boolean isClean) {}
 
     /**
      * The content of one log directory, or the failure that makes it unusable.
      *
-     * @param futures the copies of logs that were moving to this directory
+     * @param futures the partial copies of logs that were being moved to this directory
      * @param missing partitions that are listed in checkpoints but have no directory
      * @param isWhole whether checkpoints exist and all of them are readable
      */
@@ -113,7 +115,7 @@ public final class LogDirectories {
                 listings.set(i, begin(disk, listing, first));
             }
         }
-        requireOne(listings); // check again: writing the sequence file fails on a full disk
+        requireOne(listings); // check again, because writing the sequence file takes a full directory offline
         return new LogDirectories(disk, listings, first);
     }
 
@@ -151,8 +153,8 @@ public final class LogDirectories {
     }
 
     /**
-     * Returns the first checkpoint sequence number for this process. It is above that of every checkpoint found, so
-     * newer checkpoints sort last.
+     * Returns the first checkpoint sequence number for this process. It is higher than that of every existing
+     * checkpoint, so new checkpoints take precedence.
      */
     long firstSequence() {
         return firstSequence;
@@ -208,14 +210,17 @@ public final class LogDirectories {
                 null);
     }
 
-    /** The merged checkpoints of one directory, including those of earlier starts with a different number of shards. */
+    /**
+     * The merged content of all checkpoint files in one log directory. That includes the files of earlier starts, which
+     * may have had a different number of shards.
+     */
     private static final class Checkpoints {
 
         private static long number(byte[] content) {
             try {
                 return Long.parseLong(new String(content, StandardCharsets.US_ASCII).trim());
             } catch (NumberFormatException e) {
-                return 0; // fall back to the sequences in the checkpoints
+                return 0; // the sequence file is malformed, so only the sequence numbers in the checkpoints count
             }
         }
 

@@ -10,8 +10,8 @@ import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shard's view of one log directory: whether it is usable, and how full. Once offline it stays so until the process restarts:
- * a device that failed a write may have lost others.
+ * One shard's view of one log directory: whether it is usable, and how full it is. A directory that goes offline stays
+ * offline until the process restarts, because a device that has failed one write may have lost others.
  */
 final class LogDirectory {
 
@@ -49,26 +49,33 @@ final class LogDirectory {
                 .orElseThrow(() -> new StorageException(StorageException.Kind.IO, "no log directory is online"));
     }
 
-    /** Returns the journal, which makes small appends durable. */
+    /**
+     * Returns this shard's write-ahead journal in the directory, which makes small appends to many logs durable with
+     * one sync.
+     */
     Journal<PartitionLog> journal() {
         return journal;
     }
 
     /**
-     * Records whether the last sync of several files took a single call. The directory stops counting as such only
-     * after two falses in a row, because one may be a routine timing comparison.
+     * Records whether the last sync of several files was done with one file-system-wide call. The flag is cleared only
+     * after two syncs in a row without such a call, because a single one may just have been a probe that compares the
+     * two methods.
      */
     void syncsTogether(boolean together) {
         syncsTogether = together || lastSyncedTogether;
         lastSyncedTogether = together;
     }
 
-    /** Returns whether a partition's batches of this turn go through the journal. */
+    /**
+     * Returns true if a partition's pending batches should be made durable through the journal, instead of by syncing
+     * their segment.
+     */
     boolean journals(long logBytes, long turnBytes, int logs) {
         return journal.policy().takes(logBytes, turnBytes, logs, syncsTogether);
     }
 
-    /** Turns the journal files of earlier starts into spares for reuse, once no partition needs them. */
+    /** Marks the journal files of earlier starts as reusable, if no partition needs their entries any more. */
     void setAsideOldJournals() {
         attempt(oldJournals::setAside);
     }
@@ -99,7 +106,10 @@ final class LogDirectory {
         }
     }
 
-    /** Converts NO_SPACE to IO, because the directory stays offline even when space is freed. */
+    /**
+     * Returns the exception to report for an offline directory. It turns NO_SPACE into IO, because callers would retry
+     * NO_SPACE, but the directory stays offline even when space is freed.
+     */
     static StorageException offline(StorageException cause) {
         return cause.kind() == StorageException.Kind.NO_SPACE
                 ? new StorageException(StorageException.Kind.IO, String.valueOf(cause.getMessage()), cause)
@@ -129,7 +139,7 @@ final class LogDirectory {
         return freeBytes(nowMs) >= floor;
     }
 
-    /** Returns true if less than four times the configured minimum is free. */
+    /** Returns true if free space is low: less than four times {@code log.dir.min.free.bytes}. */
     boolean isLow(long nowMs) {
         return freeBytes(nowMs) / 4 < minFreeBytes;
     }

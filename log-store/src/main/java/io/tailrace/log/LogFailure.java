@@ -12,7 +12,7 @@ import org.apache.kafka.common.TopicPartition;
  */
 public record LogFailure(TopicPartition partition, StorageException cause) {
 
-    /** Returns true if the log still accepts appends. */
+    /** Returns true if the disk was merely full, so that the log is still online and the append can be retried. */
     public boolean isRetriable() {
         return cause.kind() == StorageException.Kind.NO_SPACE;
     }

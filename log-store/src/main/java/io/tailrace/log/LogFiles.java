@@ -22,17 +22,20 @@ import org.jspecify.annotations.Nullable;
 /** Manages a partition's directory and its files other than segments. */
 final class LogFiles {
 
-    /** The number of producer snapshots to keep: the latest, a fallback, and one that a ticket may still be writing. */
+    /**
+     * The number of older producer snapshots to keep besides the newest, which a sync thread may still be writing.
+     * Recovery falls back to them if a later one is invalid.
+     */
     private static final int SNAPSHOTS_KEPT = 3;
 
     private final Disk disk;
     private final Path logDir;
     private final TopicPartition partition;
 
-    /** The directory's path after a rename, or null while it has its partition's name. */
+    /** The current path of the log's directory if it was renamed, as for deletion; otherwise null. */
     private @Nullable Path aside;
 
-    /** The offsets of the producer snapshots that may exist, or null until the directory is listed. */
+    /** The offsets of the producer snapshot files that may exist. Null until the directory has been listed. */
     private @Nullable TreeSet<Long> snapshots;
 
     LogFiles(Disk disk, Path logDir, TopicPartition partition) {
@@ -49,7 +52,7 @@ final class LogFiles {
         return moved == null ? logDir.resolve(partition.toString()) : moved;
     }
 
-    /** Drops cached state when the log becomes idle. */
+    /** Drops the cached list of producer snapshots when the log is unloaded. */
     void rest() {
         snapshots = null;
     }
@@ -58,7 +61,10 @@ final class LogFiles {
         return directory().resolve(name);
     }
 
-    /** Creates the directory and writes its topic id. Neither is durable before {@link #addCreation}'s ticket is synced. */
+    /**
+     * Creates the log's directory and its topic id file, without syncing them. {@link #addCreation} makes the directory
+     * durable later.
+     */
     void create(Uuid topicId) {
         disk.createDirectories(directory());
         try (DiskFile metadata = disk.open(file(PartitionMetadata.FILE), OpenMode.TRUNCATE)) {
@@ -66,7 +72,7 @@ final class LogFiles {
         }
     }
 
-    /** Writes the topic id again if a crash has torn its file. */
+    /** Rewrites the topic id file if a crash has left it missing or torn. */
     void restoreTopicId(Uuid topicId) {
         if (DurableFile.read(disk, file(PartitionMetadata.FILE))
                 .flatMap(PartitionMetadata::decode)
@@ -77,8 +83,8 @@ final class LogFiles {
 
     /**
      * Like {@link #create}, but blocks until the directory and its topic id are durable. Use it when a checkpoint may
-     * still list a deleted log of this name. After a crash, recovery would apply that entry to a half-created
-     * directory, or to a new log of the same topic.
+     * still list a deleted log with the same name. Otherwise, after a crash, recovery could apply that stale entry to
+     * the new log.
      *
      * @param note invalidates the deleted log's checkpoint entry
      * @param aside a temporary path for the directory, which is deleted at startup
@@ -91,8 +97,8 @@ final class LogFiles {
     }
 
     /**
-     * Adds the new directory to a ticket. The topic id's file needs no sync, because the id is also in the shard's
-     * checkpoint.
+     * Adds a new log's directory and its parent to the next sync. The topic id file is not synced, because the shard's
+     * checkpoint has the id too.
      */
     void addCreation(SyncTicket ticket, LogDirectory logDir) {
         ticket.directory(logDir, directory());
@@ -108,13 +114,18 @@ final class LogFiles {
         disk.delete(file(TruncationNote.FILE));
     }
 
-    /** Registers a producer snapshot and returns the path to write it to. */
+    /**
+     * Registers a new producer snapshot at this offset, and returns the path of the file that the caller must write.
+     */
     Path snapshot(long offset) {
         snapshots().add(offset);
         return snapshotFile(offset);
     }
 
-    /** Lists the snapshots only once, because a log may have ten thousand segments and writes a snapshot with each. */
+    /**
+     * Returns the offsets of the producer snapshots. The directory is listed only once, because it may have ten
+     * thousand segments, and each segment roll writes a snapshot.
+     */
     private TreeSet<Long> snapshots() {
         TreeSet<Long> known = snapshots;
         if (known == null) {
@@ -138,7 +149,10 @@ final class LogFiles {
         }
     }
 
-    /** Deletes a snapshot even if it is no longer registered, because a ticket may have written it late. */
+    /**
+     * Deletes a producer snapshot file. It does so even if the snapshot is no longer registered, because a sync thread
+     * may have written the file after its first deletion.
+     */
     void removeSnapshot(long offset) {
         snapshots().remove(offset);
         disk.delete(snapshotFile(offset));
@@ -155,14 +169,18 @@ final class LogFiles {
         });
     }
 
-    /** Removes the files about producers and epochs. They can be rebuilt from the batches or the shard's checkpoint. */
+    /**
+     * Deletes the producer snapshots and the leader epoch file. Both can be rebuilt from the batches or from the
+     * shard's checkpoint.
+     */
     void removeDerived() {
-        snapshots = null; // list again: a ticket of a deleted log of this name may have written one
+        // List the directory again: a late write for a deleted log with the same name may have added a snapshot.
+        snapshots = null;
         removeSnapshots(any -> true);
         disk.delete(file(LogLoader.LEADER_EPOCHS));
     }
 
-    /** Deletes all but the latest snapshots. */
+    /** Deletes all but the most recent producer snapshots. */
     void removeOldSnapshots() {
         while (snapshots().size() > SNAPSHOTS_KEPT + 1) {
             disk.delete(snapshotFile(snapshots().removeFirst()));
@@ -170,9 +188,9 @@ final class LogFiles {
     }
 
     /**
-     * Renames the directory out of the way.
+     * Renames the log's directory, so that the partition's name becomes free.
      *
-     * @param retired receives the files and then the directory, if its name marks it for removal
+     * @param retired if the new name marks the directory for deletion, receives its files and then the directory itself
      */
     void moveTo(Path target, Consumer<Path> retired) {
         disk.rename(directory(), target);

@@ -23,14 +23,18 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The move of one log to another log directory. Its files are copied in chunks while it stays in use. When little is
- * left, the shard thread copies the rest and switches to the copy.
+ * Moves one log to another log directory. Its files are copied in chunks while the log stays in use. When little is
+ * left, the shard thread copies the rest itself and switches to the copy.
  *
- * <p>Sealed segments do not change, because compaction is paused. If the log is truncated, the copy starts over.
+ * <p>Compaction is paused meanwhile, so sealed segments do not change. If the log is truncated, the copying starts
+ * over.
  */
 final class LogMove {
 
-    /** The most bytes that the shard thread copies itself, which takes a few milliseconds. */
+    /**
+     * The maximum number of bytes that the shard thread copies itself at the end of a move. That blocks it for a few
+     * milliseconds.
+     */
     private static final long MAX_FINAL_COPY_BYTES = 1 << 20;
 
     private static final List<String> INDEXES =
@@ -52,7 +56,7 @@ final class LogMove {
         this.log = log;
         this.target = target;
         this.copy = copy;
-        this.disk = log.state().shard().bench().disk();
+        this.disk = log.state().shard().resources().disk();
         this.truncations = log.state().syncs().truncations();
     }
 
@@ -88,7 +92,7 @@ final class LogMove {
         disk.createDirectories(copy);
     }
 
-    /** Returns the next chunk, of about {@code maxBytes}. */
+    /** Returns the next chunk of the log's files to copy, of about {@code maxBytes}. */
     CopyTicket next(long maxBytes) {
         return plan(maxBytes, false);
     }
@@ -101,7 +105,7 @@ final class LogMove {
         copiedEndOffset = ticket.copiedEndOffset();
     }
 
-    /** Returns true if the rest is small enough for the shard thread to copy. */
+    /** Returns true if so little is left to copy that the shard thread can finish the move itself. */
     boolean isAlmostThere() {
         if (truncations != log.state().syncs().truncations()) {
             return false;
@@ -172,14 +176,17 @@ final class LogMove {
         return SegmentFiles.name(segment.baseOffset(), suffix);
     }
 
-    /** Returns a ticket for all remaining data, including the active segment's indexes. No batches may be staged. */
+    /**
+     * Returns the last chunk to copy: all remaining data, including the active segment's indexes. The log must have no
+     * appends that are waiting to be written.
+     */
     CopyTicket rest() {
         return plan(Long.MAX_VALUE, true);
     }
 
     /**
-     * Writes the remaining metadata and blocks until the copy is durable. The topic id is written last, and marks the
-     * copy as complete.
+     * Writes the producer snapshot, leader epochs and topic id into the copy, and blocks until they are durable. The
+     * topic id comes last, because it marks the copy as complete.
      */
     void complete() {
         LoadedLog loaded = log.state().loaded();
@@ -198,8 +205,8 @@ final class LogMove {
     }
 
     /**
-     * Returns a {@link TruncationNote} with the log's offsets, for the target directory, which has no checkpoint of
-     * this log yet.
+     * Returns a {@link TruncationNote} that carries the log's start and end offsets into the copy. Recovery needs it,
+     * because the target directory has no checkpoint of this log yet.
      */
     private TruncationNote note() {
         return new TruncationNote(

@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
  * <pre>{@code
  * moves.want(partition, directory);
  * moves.store();                                 // before the response
- * CopyTicket piece = moves.next(maxBytes);       // as long as it is not empty
+ * CopyTicket piece = moves.next(maxBytes);       // repeat until it is empty
  * copyThread: piece.copy();                      // blocking, off the shard's thread
- * moves.copied(piece);                           // back on it
- * shard.endTurn(now);                            // goes on in the copy, once little is left
+ * moves.copied(piece);                           // back on the shard's thread
+ * shard.endTurn(now);                            // switches the log to its copy, once little is left
  * }</pre>
  *
  * <p>From {@link #store} on, the target directory has a directory for the copy, which is empty while the move waits for
@@ -42,13 +42,17 @@ public final class LogMoves {
      */
     public record Future(PartitionLog log, Path directory, long bytes, long offsetLag) {}
 
-    /** @param fault the reason why the move failed, or null if it succeeded */
+    /**
+     * The outcome of a log's move to another log directory.
+     *
+     * @param fault the reason why the move failed, or null if it succeeded
+     */
     public record Ended(TopicPartition partition, Path directory, @Nullable StorageException fault) {}
 
     /**
-     * The requested location of a log.
+     * The log directory in which a log is requested to be.
      *
-     * @param copy the directory of its copy, or null if the log does not exist yet
+     * @param copy the directory into which the log is copied, or null if the log does not exist yet
      */
     private record Request(LogDirectory target, @Nullable Path copy) {}
 
@@ -59,7 +63,7 @@ public final class LogMoves {
 
     private final Map<TopicPartition, Request> wanted = new LinkedHashMap<>();
 
-    /** Log directories with changes that {@link #store} syncs. */
+    /** The log directories in which a move's directory was created or removed, and which {@link #store} must sync. */
     private final Set<LogDirectory> unsynced = new LinkedHashSet<>(0);
 
     private final List<Ended> ended = new ArrayList<>(0);
@@ -67,7 +71,10 @@ public final class LogMoves {
     private @Nullable CopyTicket inFlight;
     private boolean isAlmostThere;
 
-    /** A move that was cancelled while one of its chunks was being copied. */
+    /**
+     * A move that was cancelled while another thread was copying a chunk. Its files are removed when that thread is
+     * done.
+     */
     private @Nullable LogMove cancelled;
 
     /** @param logs a live view of the shard's logs */
@@ -75,7 +82,7 @@ public final class LogMoves {
         this.state = state;
         this.logDirs = logDirs;
         this.logs = logs;
-        this.disk = state.bench().disk();
+        this.disk = state.resources().disk();
     }
 
     /** Returns a unique path for a directory that is scheduled for deletion. */
@@ -84,8 +91,8 @@ public final class LogMoves {
     }
 
     /**
-     * Resumes the moves of the previous process. A copy is left untouched if its original may be in an unreadable
-     * directory.
+     * Resumes the moves that the previous process has left unfinished. A copy is left untouched if its original log may
+     * be in an unreadable log directory.
      */
     void resume(List<LogDirectories.Listing> listings, Predicate<TopicPartition> owns) {
         boolean isWhole = listings.stream().allMatch(listing -> listing.fault() == null);
@@ -95,7 +102,8 @@ public final class LogMoves {
                     .map(LogDirectories.Found::partition)
                     .filter(partition -> owns.test(partition) && !logs.containsKey(partition))
                     .forEach(torn -> wanted.put(
-                            torn, new Request(logDir, null))); // a half-created log is recreated in the same directory
+                            // a log whose creation was interrupted must be created again in the same log directory
+                            torn, new Request(logDir, null)));
             for (String name : listings.get(i).futures()) {
                 TopicPartition partition = FutureLogs.partition(name).orElseThrow();
                 PartitionLog log = logs.get(partition);
@@ -113,8 +121,8 @@ public final class LogMoves {
     }
 
     /**
-     * Replaces a partial copy with an empty directory. The new directory is durable before the old one is removed, so a
-     * crash cannot lose the move.
+     * Discards a partial copy, and returns an empty directory in which the move starts over. The new directory is made
+     * durable first, because its existence is the only record of the move.
      */
     private Path emptied(LogDirectory logDir, TopicPartition partition, Path copy) {
         try {
@@ -181,7 +189,9 @@ public final class LogMoves {
             boolean moves = log != null && !log.logDir().equals(logDir);
             Path copy = moves
                     ? createCopy(logDir, partition)
-                    : null; // create the new copy before removing the old one, so that a crash leaves at least one
+                    // Create the new target directory before cancelling an earlier move, so that after a crash at least
+                    // one of the two moves resumes.
+                    : null;
             cancel(partition);
             if (moves || log == null) {
                 wanted.put(partition, new Request(logDir, copy));
@@ -240,7 +250,7 @@ public final class LogMoves {
         return request.target();
     }
 
-    /** Returns the running and the queued moves. */
+    /** Returns the moves between log directories that are running or queued. */
     public List<Future> underWay() {
         List<Future> all = new ArrayList<>(0);
         LogMove current = move;
@@ -257,14 +267,14 @@ public final class LogMoves {
         return all;
     }
 
-    /** Returns the moves that have ended since the last call. */
+    /** Returns the moves that have finished or failed since the last call. */
     public List<Ended> takeEnded() {
         List<Ended> taken = List.copyOf(ended);
         ended.clear();
         return taken;
     }
 
-    /** Returns true if {@link ShardLog#endTurn} can copy the rest of the current move itself. */
+    /** Returns true if so little of the current move is left that {@link ShardLog#endTurn} will finish it. */
     public boolean isAlmostThere() {
         return move != null && isAlmostThere;
     }
@@ -305,7 +315,7 @@ public final class LogMoves {
         return false;
     }
 
-    /** Handles the outcome of a ticket from {@link #next}. */
+    /** Handles the result of copying a chunk that {@link #next} has returned. */
     public void copied(CopyTicket ticket) {
         inFlight = null;
         LogMove late = cancelled;
@@ -337,7 +347,8 @@ public final class LogMoves {
     }
 
     /**
-     * Switches to the copy if it is almost complete. Call this at the end of a turn, while no sync of appends is in progress.
+     * Finishes the current move if little is left: copies the rest, and switches the log to the copy. Call it after the
+     * pending appends are written, and while no foreground sync is in flight.
      *
      * @param failures receives the log if it goes offline
      */
@@ -380,7 +391,10 @@ public final class LogMoves {
         }
     }
 
-    /** Aborts the move. Any failure other than a full disk also takes the target directory offline. */
+    /**
+     * Aborts a move after a write to the target directory has failed. Unless the disk was merely full, that directory
+     * goes offline too.
+     */
     private void targetFailed(LogMove current, StorageException fault) {
         if (fault.kind() != Kind.NO_SPACE) {
             current.target().fail(fault);

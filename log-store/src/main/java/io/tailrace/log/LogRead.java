@@ -33,9 +33,12 @@ public sealed interface LogRead {
         }
     }
 
-    /** The offset lies outside {@code [logStartOffset, logEndOffset]}. Nothing to release. */
+    /**
+     * The requested offset lies outside {@code [logStartOffset, logEndOffset]}. This result holds no resources to
+     * release.
+     */
     record OutOfRange(long offset, long logStartOffset, long logEndOffset) implements LogRead {}
 
-    /** The log is offline, possibly as a result of this read. Nothing to release. */
+    /** The log is offline, possibly because this read has failed. This result holds no resources to release. */
     record Unavailable(String reason) implements LogRead {}
 }

@@ -11,14 +11,18 @@ public sealed interface LogSlice {
 
     int sizeBytes();
 
-    /** Copies the whole slice into {@code target}, which must have room for it. Any thread, until the slice is released. */
+    /**
+     * Copies the whole slice into {@code target}, which must have room for it. Any thread may call this until the slice
+     * is released.
+     */
     void copyTo(ByteBuffer target);
 
     /** Releases the underlying file or buffer. Call it once, from any thread, and do not use the slice afterwards. */
     void release();
 
     /**
-     * Bytes in a segment file, for {@code transferTo} through {@code file.file().channel()}.
+     * A slice in a segment file. It can be sent without copying, by {@code transferTo} on
+     * {@code file.file().channel()}.
      *
      * @param file holds one reference for this slice
      * @param position the byte position in the file
@@ -40,7 +44,7 @@ public sealed interface LogSlice {
     }
 
     /**
-     * Bytes that are in memory and not yet in their segment.
+     * A slice whose bytes are in memory.
      *
      * @param bytes read-only; position and limit frame the slice
      * @param lease releases the memory for reuse

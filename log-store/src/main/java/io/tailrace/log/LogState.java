@@ -8,7 +8,7 @@ import io.tailrace.log.producer.Eviction;
 import io.tailrace.log.producer.ProducerStates;
 import io.tailrace.log.recovery.LoadedLog;
 import io.tailrace.log.recovery.LogCheckpoint;
-import io.tailrace.log.recovery.RestingLog;
+import io.tailrace.log.recovery.UnloadedLog;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The current state of a log: its offsets, its parts in memory, and whether it is online. The parts of a {@link PartitionLog}
- * share it: {@link Staging} appends, {@link LogCut} truncates, {@link LogCleaning} compacts, {@link LogTickets} syncs.
+ * share it: {@link Staging} appends, {@link LogTruncation} truncates, {@link LogCleaning} compacts, {@link LogTickets} syncs.
  */
 final class LogState {
 
     private static final long UNKNOWN = -1;
 
-    /** A log with more segments is never unloaded, because reloading it would stall its shard. */
+    /** A log with more segments than this is never unloaded, because reloading it would stall its shard. */
     private static final int MAX_SEGMENTS_TO_UNLOAD = 100;
 
     private final PartitionLog log;
@@ -48,13 +48,13 @@ final class LogState {
     /** The greatest timestamp of the first segment when the log was unloaded. */
     private long firstSegmentMs = IdleRetention.UNKNOWN;
 
-    /** How many producers {@link ProducerMemory} counts for this log. */
+    /** The number of producers that this log last reported to the shard's {@link ProducerMemory}. */
     private int producerCount;
 
     private @Nullable LoadedLog loaded;
     private @Nullable LeaderEpochs epochsAtReload;
     private @Nullable ProducerStates producersAtReload;
-    private @Nullable RestingLog resting;
+    private @Nullable UnloadedLog resting;
     private boolean isListed;
     private long usedAtMs;
     private @Nullable CrashRecovery recovery;
@@ -77,7 +77,7 @@ final class LogState {
         this.logDir = logDir;
         this.partition = partition;
         this.topicId = topicId;
-        this.files = new LogFiles(shard.bench().disk(), logDir.path(), partition);
+        this.files = new LogFiles(shard.resources().disk(), logDir.path(), partition);
         this.config = config;
         this.logStartOffset = known.logStartOffset();
         this.logEndOffset = known.endOffset();
@@ -141,11 +141,11 @@ final class LogState {
         return logStartOffset;
     }
 
-    /** Returns the cached result of {@link IdleRetention#dueMs}. */
+    /** Returns the earliest time at which retention may delete something from this unloaded log. It is cached. */
     long idleRetentionMs() {
         if (idleRetentionMs == UNKNOWN) {
             idleRetentionMs = IdleRetention.dueMs(
-                    shard.bench().disk(), files.directory(), config.retention(), logStartOffset, firstSegmentMs);
+                    shard.resources().disk(), files.directory(), config.retention(), logStartOffset, firstSegmentMs);
         }
         return idleRetentionMs;
     }
@@ -160,18 +160,20 @@ final class LogState {
         return logEndOffset;
     }
 
-    /** Returns the exclusive end offset of the written and staged batches. */
+    /**
+     * Returns the offset for the next append: the end of the written batches plus those that are staged for writing.
+     */
     long nextOffset() {
         settle();
         return nextOffset;
     }
 
-    /** Records that batches are staged up to {@code offset} (exclusive). */
+    /** Records that batches up to {@code offset}, exclusive, have been accepted but not written yet. */
     void stagedTo(long offset) {
         nextOffset = offset;
     }
 
-    /** Sets the log end offset, with no batches staged. */
+    /** Sets the log end offset, when no further batches are waiting to be written. */
     void endAt(long offset) {
         logEndOffset = offset;
         nextOffset = offset;
@@ -208,40 +210,40 @@ final class LogState {
         recovery = left;
     }
 
-    /** Returns true if the log still needs crash recovery. */
     boolean isUnrecovered() {
         return recovery != null;
     }
 
-    /** Recovers the log after a crash. If that fails the log goes offline, and its next use reports that. */
+    /** Runs the log's crash recovery if it is still pending. A failure is not thrown: the log goes offline, and its next use reports that. */
     void settle() {
         if (recovery != null && fault() == null) {
             try {
                 loaded();
             } catch (StorageException e) {
-                fence(e); // offline even on a full disk, because acknowledged records may be missing
+                // Go offline even if the disk was merely full, because the unrecovered log may lack acknowledged
+                // records.
+                fence(e);
             }
         }
     }
 
-    /** Returns the loaded log, or null if it is not in memory. */
     @Nullable
     LoadedLog inMemory() {
         return loaded;
     }
 
-    /** Returns the summary that stays in memory after an idle log was unloaded, or null. */
+    /** Returns the epochs and producers that stay in memory while the log is unloaded, or null if it is not. */
     @Nullable
-    RestingLog resting() {
+    UnloadedLog resting() {
         return resting;
     }
 
     /** Initializes a new log, which has no files to load. */
     void beginEmpty() {
-        resting = RestingLog.empty();
+        resting = UnloadedLog.empty();
     }
 
-    /** Records a read or write of the log. Housekeeping does not count. */
+    /** Records that a client or replica has read or written the log, which delays its unloading. Housekeeping must not call this. */
     void used() {
         usedAtMs = shard.nowMs();
     }
@@ -261,7 +263,7 @@ final class LogState {
     }
 
     private LoadedLog load() {
-        RestingLog known = resting;
+        UnloadedLog known = resting;
         LoadedLog found = known == null ? open() : resume(known);
         if (!isListed) {
             isListed = true;
@@ -273,7 +275,7 @@ final class LogState {
         return found;
     }
 
-    private LoadedLog resume(RestingLog known) {
+    private LoadedLog resume(UnloadedLog known) {
         LoadedLog found = shard.loader(this::retire)
                 .resume(
                         files.directory(),
@@ -315,12 +317,14 @@ final class LogState {
         if (left != null) {
             recover(left, found);
         } else if (logEndOffset > syncs.syncedEndOffset() || found.wasCut()) {
-            // Recovered batches and a truncated tail must be synced even if nothing more is appended.
+            // Schedule a sync for the batches above the recovery point and for a removed torn tail, even if nothing
+            // more is appended.
             found.segments().addUnsyncedFrom(syncs.syncedEndOffset());
             syncs.filesChanged();
             shard.unsynced().add(log);
         } else if (found.segments().active().sizeBytes() == 0) {
-            found.segments().addUnsyncedFrom(syncs.syncedEndOffset()); // the last segment roll may not be synced
+            // the active segment is empty, so the roll that sealed its predecessor may not be synced yet
+            found.segments().addUnsyncedFrom(syncs.syncedEndOffset());
         }
         return found;
     }
@@ -330,7 +334,8 @@ final class LogState {
             left.run(found);
         } catch (StorageException e) {
             recovery = left;
-            fence(e); // offline even on a full disk, because acknowledged records may be missing
+            // Go offline even if the disk was merely full, because the unrecovered log may lack acknowledged records.
+            fence(e);
             throw e;
         }
     }
@@ -341,9 +346,10 @@ final class LogState {
     }
 
     /**
-     * Unloads an idle log, keeping only the state that its files may lack.
+     * Unloads an idle log from memory. It keeps only the leader epochs and the producer state, which the files may not
+     * have yet.
      *
-     * @return false if the log is busy
+     * @return false if the log is busy and stays loaded
      */
     boolean rest() {
         LoadedLog known = loaded;
@@ -352,18 +358,18 @@ final class LogState {
         }
         isListed = false;
         if (known != null) {
-            RestingLog left = RestingLog.of(known.epochs(), known.producers());
+            UnloadedLog left = UnloadedLog.of(known.epochs(), known.producers());
             firstSegmentMs = known.segments().first().maxTimestampMs();
             unload();
             resting = left;
             countProducers();
             files.rest();
-            idleRetentionMs = UNKNOWN; // the log may have been written since the last estimate
+            // discard the cached retention time, because the log may have been written since it was computed
+            idleRetentionMs = UNKNOWN;
         }
         return true;
     }
 
-    /** Releases the preallocated space of the active segment. */
     void releasePreallocation() {
         LoadedLog known = loaded;
         if (known != null && fault() == null) {
@@ -420,23 +426,23 @@ final class LogState {
         if (loaded != null) {
             producerCount = loaded.producers().size();
         } else {
-            producerCount = resting == null ? 0 : resting.heardMs().length;
+            producerCount = resting == null ? 0 : resting.lastWriteMs().length;
         }
         if (producerCount != before) {
             shard.producers().update(this, before, producerCount);
         }
     }
 
-    /** See {@link ProducerStates#evictableWritesMs}. An unloaded log has no open transaction. */
+    /** Returns the last write time of each producer that may be evicted, because it has no open transaction. */
     LongStream evictableWritesMs() {
         if (loaded != null) {
             return loaded.producers().evictableWritesMs();
         }
-        return resting == null ? LongStream.empty() : LongStream.of(resting.heardMs());
+        return resting == null ? LongStream.empty() : LongStream.of(resting.lastWriteMs());
     }
 
     void evictProducers(Eviction eviction) {
-        RestingLog known = resting;
+        UnloadedLog known = resting;
         if (loaded != null) {
             loaded.producers().evict(eviction);
         } else if (known != null && evictableWritesMs().anyMatch(ms -> ms <= eviction.cutoffMs())) {
@@ -444,7 +450,7 @@ final class LogState {
                     known.restore(shard.config().producers(), logEndOffset, forgottenUpTo, shard.nowMs());
             producers.evict(eviction);
             forgottenUpTo = producers.forgottenUpTo();
-            resting = RestingLog.of(known.epochs(), producers);
+            resting = UnloadedLog.of(known.epochs(), producers);
         }
         countProducers();
     }
@@ -461,7 +467,7 @@ final class LogState {
         loaded();
     }
 
-    /** Loads a moved log from its new directory, reusing its epochs and producer state. */
+    /** Loads the log from the directory to which it has just moved, and reuses the leader epochs and the producer state from before the move. */
     void takeOver(LoadedLog there) {
         epochsAtReload = there.epochs();
         producersAtReload = there.producers();
@@ -483,11 +489,11 @@ final class LogState {
         return fault != null && fault.kind() == Kind.NO_SPACE && recovery != null && logDir.fault() == null;
     }
 
-    /** Undoes a failed crash recovery, so that the next use of the log repeats it. */
+    /** Resets the log after its crash recovery has failed, so that its next use tries the recovery again. */
     void retryRecovery() {
         log.staging().clear();
         unload();
-        syncs.filesChanged(); // the failed attempt may have truncated a segment
+        syncs.filesChanged(); // schedule a sync, because the failed attempt may have truncated a segment
         fault = null;
     }
 
@@ -503,7 +509,7 @@ final class LogState {
         return fault != null ? fault : logDir.fault();
     }
 
-    /** Runs work. If it fails the log goes offline, unless the disk was full. */
+    /** Runs an operation on the log. If it throws a {@link StorageException}, the log goes offline, unless the disk was merely full. */
     <T> T guarded(Supplier<T> work) {
         try {
             return work.get();

@@ -10,13 +10,16 @@ import io.tailrace.log.producer.ProducerSnapshot;
 import io.tailrace.log.recovery.LoadedLog;
 import io.tailrace.log.recovery.LogCheckpoint;
 import io.tailrace.log.recovery.LogLoader;
-import io.tailrace.log.recovery.RestingLog;
 import io.tailrace.log.recovery.TruncationNote;
+import io.tailrace.log.recovery.UnloadedLog;
 import io.tailrace.log.segment.Unsynced;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Adds the unsynced files of one log to a {@link SyncTicket}, and advances the log's durable end after the sync. */
+/**
+ * Connects one log to the shard's group commit: adds the log's unsynced files to a {@link SyncTicket}, and advances its
+ * durable end offset after the sync.
+ */
 final class LogTickets {
 
     private final LogState state;
@@ -51,8 +54,8 @@ final class LogTickets {
     }
 
     /**
-     * Records a new leader epoch in the shard's checkpoint, so that one write covers the elections of many partitions.
-     * The partition's own epoch file is updated with the next producer snapshot.
+     * Schedules a new leader epoch for the shard's checkpoint, where one write covers the elections of many partitions.
+     * The log's own epoch file is updated later, with the next producer snapshot.
      */
     void epochStarted(int epoch, long startOffset) {
         List<EpochStart> pending = new ArrayList<>(pendingEpochs);
@@ -65,7 +68,7 @@ final class LogTickets {
      * Handles a truncation of the leader epochs. The log's own epoch file may still list the removed ones, so the
      * shard's checkpoint holds the whole history until that file is rewritten.
      */
-    void epochsCut(LeaderEpochs epochs) {
+    void epochsTruncated(LeaderEpochs epochs) {
         pendingEpochs = List.copyOf(epochs.entries());
     }
 
@@ -91,8 +94,8 @@ final class LogTickets {
         }
         if (!unsynced.isEmpty() || !inBackground.isEmpty()) {
             List<SharedFile> target = ticket.files(logDir);
-            // Also sync the files of a running background sync: the durable end offset may advance only when they are
-            // on disk.
+            // Include the files that a background sync is still working on. This sync advances the durable end offset,
+            // which is correct only if they are on disk too.
             inBackground.forEach(file -> target.add(file.retain()));
             unsynced.drainTo(target, state.inMemory() != null);
         }
@@ -102,10 +105,12 @@ final class LogTickets {
     }
 
     /**
-     * Writes the producer snapshot and the leader epochs, and returns the snapshot's offset.
+     * Writes the producer snapshot and the leader epoch file, or adds them to the ticket. Returns the snapshot's
+     * offset.
      *
-     * <p>A closing log syncs neither, so closing a thousand logs stays cheap. Its epochs are in the checkpoint. Its
-     * snapshot has a CRC, and recovery reads the batch headers if a power cut tore it.
+     * <p>When the log is closing, nothing is synced, so that closing a thousand logs stays cheap. That is safe: the
+     * epochs are in the shard's checkpoint, and if the snapshot is torn, its CRC shows that, and recovery reads the
+     * batch headers instead.
      */
     private long collectDerived(SyncTicket ticket, boolean closing) {
         LoadedLog loaded = state.loaded();
@@ -115,7 +120,8 @@ final class LogTickets {
             if (e.kind() != StorageException.Kind.NO_SPACE) {
                 throw e;
             }
-            return SyncTicket.NO_SNAPSHOT; // recovery rebuilds the indexes from the previous snapshot
+            // The disk is full, so skip this snapshot. Recovery rebuilds the transaction indexes from the previous one.
+            return SyncTicket.NO_SNAPSHOT;
         }
         byte[] snapshot =
                 ProducerSnapshot.encode(loaded.producers().remembered()).array();
@@ -147,18 +153,20 @@ final class LogTickets {
                 shard.unsynced().add(state.log());
             }
         }
-        RestingLog resting = state.resting();
+        UnloadedLog resting = state.resting();
         if (resting != null && state.fault() == null && syncs.isChanged()) {
             files.writeSnapshot(state.logEndOffset(), resting.producers());
             files.removeOldSnapshots();
         }
     }
 
-    /** Registers the log's journal entries with the ticket, so that its sync advances the durable end. */
+    /** Tells the ticket that syncing the journal makes this log durable up to its current end offset. */
     void collectJournaled(SyncTicket ticket) {
         if (state.fault() == null) {
             if (syncs.isNew() && !syncs.isNameDurable()) {
-                ticket.directory(logDir, logDir.path()); // sync only a new log's name: its id is in the checkpoint
+                // A new log also needs its directory entry synced. Its topic id file does not, because the checkpoint
+                // has the id.
+                ticket.directory(logDir, logDir.path());
             }
             ticket.promise(
                     state.log(), Place.JOURNAL, state.logEndOffset(), syncs.truncations(), SyncTicket.NO_SNAPSHOT);
@@ -166,16 +174,16 @@ final class LogTickets {
     }
 
     /**
-     * Adds the unsynced segments to a background sync, after which their journal entries can be overwritten. Does
-     * nothing while a regular sync already has some of them.
+     * Adds the log's unsynced segments to a background sync, after which their journal entries may be overwritten. Does
+     * nothing while another sync of this log is in flight.
      */
     void collectInBackground(SyncTicket ticket) {
         if (state.fault() != null || syncs.isInTicket() || !inBackground.isEmpty() || unsynced.isEmpty()) {
             return;
         }
         if (syncs.isNew() && !syncs.isNameDurable()) {
-            // The directory's name is not durable yet, so a crash would lose it; the next regular ticket syncs the
-            // name.
+            // Wait until a foreground sync has made the new log's directory entry durable. Before that, a crash could
+            // lose the synced segments with their directory.
             return;
         }
         if (unsynced.isDirectory()) {
@@ -193,22 +201,25 @@ final class LogTickets {
                 && !syncs.isDue(state.config().flush(), shard.nowMs());
     }
 
-    /** Returns true while a background ticket holds some of the log's files. */
+    /** Returns true while a background sync of this log's files is in flight. */
     boolean isInBackground() {
         return !inBackground.isEmpty();
     }
 
-    /** Releases the files after their background ticket has finished. */
+    /** Releases the log's files after their background sync has finished. */
     void backgroundDone() {
         inBackground.forEach(SharedFile::release);
         inBackground.clear();
     }
 
-    /** Advances the durable end after a successful sync, unless the log was truncated meanwhile. */
+    /**
+     * Advances the log's durable end offset after a successful sync, unless the log was truncated while the sync ran.
+     */
     void synced(SyncTicket.Promise promise) {
         if (promise.truncations() != syncs.truncations()) {
             if (promise.snapshotOffset() != SyncTicket.NO_SNAPSHOT) {
-                files.removeSnapshot(promise.snapshotOffset()); // the snapshot describes batches that were truncated
+                // the producer snapshot that this sync has written may describe truncated batches
+                files.removeSnapshot(promise.snapshotOffset());
             }
             return;
         }
@@ -238,13 +249,14 @@ final class LogTickets {
      * Prepares a truncation, so that recovery neither undoes it nor mistakes it for corruption. It blocks, which is
      * acceptable because truncations are rare.
      *
-     * <p>Journaled batches are synced in the segments and their entries are invalidated, or a replay would restore the
-     * truncated batches. A truncation below a checkpointed recovery point is recorded in a {@link TruncationNote}.
+     * <p>If the log has journal entries, its segments are synced and the entries are invalidated; otherwise recovery
+     * would replay the truncated batches. A truncation below a checkpointed recovery point is recorded in a
+     * {@link TruncationNote}.
      *
      * @param endOffset the log end offset after the truncation
      * @param startOffset the log start offset after the truncation
      */
-    void beforeCut(LoadedLog loaded, long endOffset, long startOffset) {
+    void beforeTruncation(LoadedLog loaded, long endOffset, long startOffset) {
         boolean leavesJournal = syncs.wasJournaled();
         if (leavesJournal) {
             syncNow(loaded);
@@ -254,22 +266,25 @@ final class LogTickets {
             syncs.leaveJournal();
         }
         long recoveryPoint = Math.min(endOffset, syncs.syncedEndOffset());
-        // If the log start offset changes, it needs a note too, because it may not be stored anywhere else.
-        boolean beginsAnew = endOffset < startOffset || startOffset != state.logStartOffset();
-        if (leavesJournal || recoveryPoint < syncs.checkpointed() || beginsAnew) {
+        // A changed log start offset also needs a truncation note, because no checkpoint may have the new offset yet.
+        boolean restarts = endOffset < startOffset || startOffset != state.logStartOffset();
+        if (leavesJournal || recoveryPoint < syncs.checkpointed() || restarts) {
             files.noteTruncation(
                     new TruncationNote(shard.checkpointSequence(), recoveryPoint, startOffset, journalFloor));
             syncs.truncationNoted();
         }
     }
 
-    /** Returns a note that invalidates the checkpoint and journal entries of a deleted log of the same name. */
+    /**
+     * Returns a truncation note for a newly created log. It makes recovery ignore the checkpoint and journal entries of
+     * a deleted log with the same name.
+     */
     TruncationNote noteOfNewLog() {
         return new TruncationNote(shard.checkpointSequence(), 0, 0, journalFloor);
     }
 
-    /** Deletes the truncation note once a durable checkpoint reflects the last truncation. */
-    void forgetCut() {
+    /** Deletes the log's {@link TruncationNote} file, once a durable checkpoint reflects the last truncation. */
+    void deleteTruncationNote() {
         if (state.fault() == null && !syncs.isTruncationNoted()) {
             files.forgetTruncation();
         }

@@ -6,11 +6,12 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * Decides which logs are unloaded from memory: those unused for {@link #IDLE_MS}, and the least recently used ones above a limit.
- * The limit falls as the number of logs grows, because an unloaded log takes some memory too.
+ * Decides which logs are unloaded from memory: those unused for {@link #IDLE_MS}, and the least recently used ones
+ * above a limit. The limit falls as the number of logs grows, because an unloaded log takes some memory too.
  *
- * <p>The logs form a queue. The first one is unloaded, unless it was used since it was queued; then it moves to the end. So using
- * a log costs nothing here, and a check that unloads none takes constant time.
+ * <p>It uses the second-chance algorithm: the log at the head of a queue is unloaded, unless it was used since it was
+ * queued, in which case it moves to the tail. So using the type of a log needs no bookkeeping here, and a check that
+ * unloads nothing takes constant time.
  *
  * @param <L> a log
  */
@@ -27,7 +28,9 @@ final class LogsInMemory<L> {
     /** At least 1/4 of the capacity stays available for loaded logs, however many logs are unloaded. */
     private static final int MIN_CAPACITY_DIVISOR = 4;
 
-    /** The maximum number of logs that may be loaded above the limit before others must be unloaded. */
+    /**
+     * How far the number of loaded logs may exceed the limit before {@link #isCrowded} asks for an immediate unloading.
+     */
     private static final int MAX_OVERSHOOT = 2_000;
 
     private final int capacity;
@@ -48,7 +51,7 @@ final class LogsInMemory<L> {
     }
 
     /**
-     * Returns the limit above which even recently used logs are unloaded.
+     * Returns the maximum number of loaded logs. Above it, even recently used logs are unloaded.
      *
      * @param all the total number of logs, loaded or not
      */
@@ -56,7 +59,7 @@ final class LogsInMemory<L> {
         return Math.max(capacity / MIN_CAPACITY_DIVISOR, capacity - all / UNLOADED_PER_LOADED);
     }
 
-    /** Returns true if {@link #sweep} should run before more logs are loaded. */
+    /** Returns true if so many logs are loaded that {@link #sweep} should unload some before more are loaded. */
     boolean isCrowded(int all) {
         int limit = limit(all);
         return queue.size() > limit + Math.min(limit, MAX_OVERSHOOT);

@@ -16,9 +16,9 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The journals that earlier starts left in a log directory. They are read once for all shards, which may take entries
- * in parallel. Their files become spares for reuse when every partition has synced its entries in its segments, usually
- * long after startup.
+ * The journal files that earlier starts of the node have left in a log directory. They are read once, and then the
+ * shards take the entries of their partitions, possibly in parallel. The files become reusable when every partition has
+ * synced those entries in its segments, usually long after startup.
  */
 final class OldJournals {
 
@@ -48,8 +48,10 @@ final class OldJournals {
     }
 
     /**
-     * @param unclean the number of partitions that may need the journals; with 0, the files become spares for reuse at
-     *     once
+     * Reads the journal files in a log directory.
+     *
+     * @param unclean the number of partitions that were not closed cleanly, and so may need journal entries; if 0, the
+     *     files are marked as reusable without being read
      */
     static OldJournals read(Disk disk, Path directory, int unclean) {
         JournalFiles journals = new JournalFiles(disk, directory);
@@ -74,15 +76,15 @@ final class OldJournals {
         return found == null ? List.of() : found;
     }
 
-    /** Records that one more partition no longer needs the journals. */
+    /** Records that one more partition no longer needs its old journal entries. */
     void done() {
         waiting.decrementAndGet();
         setAside();
     }
 
     /**
-     * Renames the journals to spare files if no partition needs them. On a full disk they stay, and the next call tries
-     * again.
+     * Marks the old journal files as reusable, by renaming them, if no partition needs them. If the disk is full, the
+     * next call tries again.
      */
     void setAside() {
         Disk owner = disk;
@@ -92,7 +94,9 @@ final class OldJournals {
         try {
             files.forEach(new JournalFiles(owner, directory)::setAside);
             owner.syncDirectory(
-                    directory); // otherwise a crash could restore them, and replay batches that were truncated since
+                    // Make the renames durable. If a crash restored the journals, recovery could replay batches that
+                    // were truncated since.
+                    directory);
         } catch (StorageException e) {
             isLeft.set(true);
             if (e.kind() != Kind.NO_SPACE) {

@@ -15,7 +15,7 @@ import io.tailrace.log.producer.ProducerStates;
 import io.tailrace.log.producer.TransactionTerms;
 import io.tailrace.log.recovery.LoadedLog;
 import io.tailrace.log.recovery.LogCheckpoint;
-import io.tailrace.log.recovery.RestingLog;
+import io.tailrace.log.recovery.UnloadedLog;
 import io.tailrace.log.segment.Segments;
 import io.tailrace.log.txn.AbortedTransaction;
 import java.nio.ByteBuffer;
@@ -43,10 +43,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PartitionLog {
 
-    // Replaced when the log moves to another directory.
+    // These three objects are replaced when the log moves to another log directory.
     private LogState state;
     private Staging staging;
-    private LogCut cut;
+    private LogTruncation cut;
     private int epochWhenLoaded = -1;
 
     /** @param known the checkpoint entry of an existing log, or {@link LogCheckpoint#empty} for a new one */
@@ -59,7 +59,7 @@ public final class PartitionLog {
             LogCheckpoint known) {
         this.state = new LogState(this, shard, logDir, partition, topicId, config, known);
         this.staging = new Staging(state);
-        this.cut = new LogCut(state, staging);
+        this.cut = new LogTruncation(state, staging);
     }
 
     public TopicPartition topicPartition() {
@@ -94,7 +94,7 @@ public final class PartitionLog {
         return state.logDir().hasRoom(AppendOrigin.CLIENT, nowMs);
     }
 
-    /** Returns true if the log directory will soon reject producers. */
+    /** Returns true if the log directory's free space is close to the limit at which producers are rejected. */
     public boolean isDiskLow(long nowMs) {
         return state.logDir().isLow(nowMs);
     }
@@ -115,7 +115,6 @@ public final class PartitionLog {
         return cause != null && cause.kind() == StorageException.Kind.CORRUPT;
     }
 
-    /** Returns the reason why the log is offline, or empty. */
     public Optional<String> offlineReason() {
         StorageException cause = state.fault();
         return cause == null ? Optional.empty() : Optional.of(String.valueOf(cause.getMessage()));
@@ -131,30 +130,30 @@ public final class PartitionLog {
         return state.logEndOffset();
     }
 
-    /** Returns the end offset that counts for acknowledgements: synced with {@code flush.messages=1}, otherwise written. */
+    /** Returns the offset up to which appends may be acknowledged: the synced end with {@code flush.messages=1}, else the log end. */
     public long durableEndOffset() {
-        long end = state.logEndOffset(); // called first, because it may trigger recovery
+        // read this first, because it may run the crash recovery, which sets the durable end offset
+        long end = state.logEndOffset();
         if (!state.config().flush().syncsEveryBatch()) {
             return end;
         }
-        // Data below the log start offset cannot be lost, synced or not.
+        // The result is at least the log start offset, because deleted records need no sync.
         return Math.max(state.logStartOffset(), Math.min(state.syncs().durableEndOffset(), end));
     }
 
-    /** Returns the offset of the next appended record: {@link #logEndOffset} plus the staged records. */
+    /** Returns the offset that the next appended record gets. It is above {@link #logEndOffset} while appended batches are waiting to be written. */
     public long nextOffset() {
         return state.nextOffset();
     }
 
-    /** Returns the total size of the segments. */
     public long sizeBytes() {
         return state.sizeBytes();
     }
 
     /**
-     * Checks the batches, gives them offsets and {@code leaderEpoch} in place (not for
-     * {@link AppendOrigin#REPLICATION}), and stages them. The buffer, direct or not, belongs to the log until the
-     * turn's {@link ShardLog#endTurn} returns; it is not copied.
+     * Validates the batches, and stages them to be written by the next {@link ShardLog#endTurn}. Unless they are
+     * replicated, it sets their offsets and {@code leaderEpoch} in place. The buffer is not copied, so the caller must
+     * not touch it until {@code endTurn} has returned.
      *
      * @param batches one or more whole batches, from position to limit
      * @param terms {@link TransactionTerms#NONE} except for transaction markers and verified transactional batches
@@ -219,8 +218,8 @@ public final class PartitionLog {
     }
 
     /**
-     * Starts a leader epoch at the end of the log. The next ticket makes it durable. An unloaded log may defer this
-     * until its first use, because the epoch has no records before then.
+     * Starts a leader epoch at the end of the log; the next sync makes it durable. If the log is not loaded, this may
+     * be deferred until its first use, because the epoch has no records before then.
      */
     public void startEpoch(int leaderEpoch) {
         StorageException cause = state.fault();
@@ -228,7 +227,7 @@ public final class PartitionLog {
             throw cause;
         }
         LoadedLog inMemory = state.inMemory();
-        RestingLog resting = state.resting();
+        UnloadedLog resting = state.resting();
         if (inMemory != null) {
             staging.assignEpoch(inMemory.epochs(), leaderEpoch, nextOffset());
         } else if (resting != null) {
@@ -262,9 +261,9 @@ public final class PartitionLog {
         return epochs().epochAt(offset);
     }
 
-    /** Returns the epochs without reloading an idle log, because every fetch needs them. */
+    /** Returns the leader epoch history. It does not reload a log that was unloaded as idle, because every fetch needs the epochs. */
     private LeaderEpochs epochs() {
-        RestingLog resting = state.resting();
+        UnloadedLog resting = state.resting();
         return resting == null || state.fault() != null ? state.loaded().epochs() : resting.epochs();
     }
 
@@ -294,7 +293,7 @@ public final class PartitionLog {
         cut.advanceLogStart(offset);
     }
 
-    /** Returns true if a crash cannot move the log start offset back. */
+    /** Returns true if the current log start offset is stored in a checkpoint, so that a crash cannot move it back. */
     public boolean isStartDurable() {
         return !state.shard().movedStarts().containsKey(topicPartition());
     }
@@ -304,7 +303,7 @@ public final class PartitionLog {
         return isOnline() && (state.inMemory() != null || nowMs >= state.idleRetentionMs());
     }
 
-    /** Removes producers that were idle for too long. An unloaded log does this when it is loaded. */
+    /** Forgets producers that have been idle for too long. It does nothing for an unloaded log, which expires its producers when it is loaded. */
     public void expireProducers(long nowMs) {
         LoadedLog inMemory = state.inMemory();
         if (inMemory != null) {
@@ -313,7 +312,7 @@ public final class PartitionLog {
         }
     }
 
-    /** Applies retention by time, by size and by log start; never touches a segment that reaches above the high watermark. */
+    /** Deletes expired segments and those below the log start, but none that reaches above the high watermark. */
     public int deleteOldSegments(long nowMs, long highWatermark) {
         return deleteOldSegments(config().retention(), nowMs, highWatermark);
     }
@@ -323,12 +322,14 @@ public final class PartitionLog {
         return state.guarded(() -> cut.deleteOldSegments(retention, nowMs, toExclusive));
     }
 
-    /** Returns true if the log is loaded. */
     public boolean isInMemory() {
         return state.inMemory() != null;
     }
 
-    /** Returns true if {@link #dirtyRatio} is worth a call. An unloaded log of several segments qualifies once, then hourly. */
+    /**
+     * A cheap check of whether the log may need compaction, before calling {@link #dirtyRatio}, which loads it. For an
+     * unloaded log with several segments it returns true at most once an hour.
+     */
     public boolean mayBeDirty(long nowMs) {
         return state.cleaning().mayBeDirty(nowMs);
     }
@@ -339,7 +340,8 @@ public final class PartitionLog {
     }
 
     /**
-     * Returns a compaction plan if one is due. Its claim is valid until the log revokes it or issues another.
+     * Returns the plan for a compaction pass if one is due. The plan comes with a claim, a token that stays valid until
+     * the log changes or issues another.
      *
      * @param highWatermark the upper bound for compaction
      */
@@ -348,10 +350,10 @@ public final class PartitionLog {
     }
 
     /**
-     * Swaps in one cleaned segment. Call it in offset order and stop after a false, because a tombstone may be dropped
-     * only after the records that it deletes.
+     * Replaces segments with their compacted version. Call it for each result of a pass in offset order, and stop when
+     * it returns false: a tombstone may be removed only after the older records with its key.
      *
-     * @return false if the log has changed since the claim; nothing is swapped, and the claim is revoked
+     * @return false if the log has changed since the claim; nothing is replaced, and the claim is revoked
      */
     public boolean takeIn(CleaningClaim claim, Replacement cleaned) {
         try {
@@ -362,7 +364,7 @@ public final class PartitionLog {
         }
     }
 
-    /** Ends a pass; the next begins at {@code endOffset}. A crash before the next checkpoint repeats the pass. */
+    /** Ends a compaction pass; the next begins at {@code endOffset}. A crash before the next checkpoint repeats it. */
     public boolean cleanedTo(CleaningClaim claim, long endOffset) {
         return state.cleaning().cleanedTo(claim, endOffset);
     }
@@ -385,7 +387,8 @@ public final class PartitionLog {
         if (state.resting() != null) {
             return highWatermark; // an unloaded log has no open transaction
         }
-        LoadedLog inMemory = state.inMemory(); // still available if the log is offline
+        // use the producer state in memory if there is one, which works even if the log is offline
+        LoadedLog inMemory = state.inMemory();
         ProducerStates producers = (inMemory != null ? inMemory : state.loaded()).producers();
         producers.onHighWatermark(highWatermark);
         return producers.lastStableOffset(highWatermark);
@@ -404,7 +407,8 @@ public final class PartitionLog {
     /**
      * Creates the files of a new log.
      *
-     * @param aside a temporary path, needed if a log of this name was just deleted
+     * @param aside if a log with this name was just deleted, a temporary path in which the directory is prepared;
+     *     otherwise null
      */
     void create(@Nullable Path aside) {
         if (aside != null) {
@@ -441,9 +445,9 @@ public final class PartitionLog {
     }
 
     /**
-     * Switches to a complete copy in another log directory. Blocks for a few renames and directory syncs. The log must
-     * have no staged batches and be in no ticket. The original is durably renamed first, so startup never finds two
-     * logs.
+     * Switches this log to its complete copy in another log directory. Blocks for a few renames and directory syncs.
+     * The log must have no staged batches and no sync in flight. The original is durably renamed first, so startup
+     * never finds two logs.
      *
      * @param copy the complete and durable copy
      * @param aside the new name of the old directory
@@ -461,18 +465,19 @@ public final class PartitionLog {
                 old.cleaning().cleanedEndOffset(),
                 loaded.producers().forgottenUpTo(),
                 List.of());
-        Disk disk = old.shard().bench().disk();
+        Disk disk = old.shard().resources().disk();
         try {
             old.files().moveTo(aside, old::retire);
             disk.syncDirectory(old.logDir().path());
         } catch (StorageException e) {
-            old.fail(e); // after a restart, either the original or the copy is the log
+            // Go offline. The next start uses the original or the copy, depending on whether the rename took effect.
+            old.fail(e);
             throw e;
         }
         leave();
         state = new LogState(this, old.shard(), logDir, topicPartition(), topicId(), old.config(), known);
         staging = new Staging(state);
-        cut = new LogCut(state, staging);
+        cut = new LogTruncation(state, staging);
         logDir.addPartitions(1);
         state.syncs().truncationNoted();
         state.syncs().checkpointedAt(known.recoveryPoint());

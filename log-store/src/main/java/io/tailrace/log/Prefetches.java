@@ -8,31 +8,40 @@ import io.tailrace.log.segment.SegmentPrefetch;
 import io.tailrace.log.segment.Segments;
 import java.util.Optional;
 
-/** Finds the pages that an operation on a log will read, for another thread to load. The caller releases them. */
+/**
+ * Creates the {@link Prefetch} for an operation on a log, with which another thread loads the needed file pages into
+ * the page cache beforehand. The caller must release it.
+ */
 public final class Prefetches {
 
     private Prefetches() {}
 
     /**
-     * Returns the pages that loading the log into memory will read, or empty if it is loaded or offline. The other
-     * methods load the log themselves.
+     * Returns a prefetch of the pages that loading the log will read, or empty if the log is loaded or offline. Call it
+     * first, because the other methods of this class load the log on the calling thread.
      */
     public static Optional<Prefetch> ofUnloaded(PartitionLog log) {
         LogState state = log.state();
         return log.isInMemory() || !log.isOnline()
                 ? Optional.empty()
                 : Optional.of(new DirectoryPrefetch(
-                        state.shard().bench().disk(), state.files().directory()));
+                        state.shard().resources().disk(), state.files().directory()));
     }
 
-    /** Returns the pages for {@link PartitionLog#read}, and optionally for {@link PartitionLog#abortedTransactions}. */
+    /**
+     * Returns a prefetch of the pages that {@link PartitionLog#read} will need. With {@code withAborted}, it includes
+     * those for {@link PartitionLog#abortedTransactions}.
+     */
     public static Optional<Prefetch> ofRead(PartitionLog log, long offset, int maxBytes, boolean withAborted) {
         return log.state()
                 .guarded(() ->
                         Optional.ofNullable(SegmentPrefetch.ofRead(log.segments(), offset, maxBytes, withAborted)));
     }
 
-    /** Returns the pages for {@link PartitionLog#offsetForTimestamp}, or with a negative time for {@link PartitionLog#maxTimestamp}. */
+    /**
+     * Returns a prefetch of the pages that {@link PartitionLog#offsetForTimestamp} will need or, if the timestamp is
+     * negative, {@link PartitionLog#maxTimestamp}.
+     */
     public static Optional<Prefetch> ofSearch(PartitionLog log, long timestampMs) {
         return log.state().guarded(() -> {
             Segments segments = log.segments();

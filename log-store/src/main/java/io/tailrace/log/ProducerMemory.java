@@ -8,14 +8,15 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Bounds the producers that the logs of a shard remember, loaded or not. Above the limit, the longest idle producers of all
- * logs are evicted. An evicted producer may go on writing, but a retry of a batch from before is no longer recognized.
+ * Limits the total number of idempotent producers whose state the logs of a shard keep, loaded or not. Above the limit,
+ * the producers that have been idle longest are evicted. An evicted producer can keep writing, but a retry of one of
+ * its earlier batches is no longer detected as a duplicate.
  */
 public final class ProducerMemory {
 
     private final ProducerLimits limits;
 
-    /** The logs that remember a producer. */
+    /** The logs that hold the state of at least one producer. */
     private final Set<LogState> logs = new LinkedHashSet<>();
 
     private long size;
@@ -42,12 +43,14 @@ public final class ProducerMemory {
         return evicted;
     }
 
-    /** Returns the cutoff of the last eviction: the latest last-write time among the producers that it evicted. */
+    /** Returns the time of the last write of the most recently active producer that the last eviction removed. */
     public long lastCutoffMs() {
         return lastCutoffMs;
     }
 
-    /** Notes that a log remembers {@code after} producers instead of {@code before}. */
+    /**
+     * Records that a log's number of producers has changed, and evicts producers if the shard is now above its limit.
+     */
     void update(LogState log, int before, int after) {
         size += after - before;
         if (after == 0) {
@@ -66,8 +69,8 @@ public final class ProducerMemory {
         List.copyOf(logs).forEach(log -> log.evictProducers(eviction));
         evicted += eviction.count();
         lastCutoffMs = eviction.count() == 0 ? lastCutoffMs : eviction.cutoffMs();
-        // Producers with open transactions cannot be evicted and may keep the size above the limit. Let it grow by a
-        // quarter before trying again.
+        // Producers with open transactions cannot be evicted, so the count may still be above the limit. To avoid a
+        // scan at every append, let it grow by a quarter before the next eviction.
         evictAbove = Math.max(limits.maxProducers(), size * 5 / 4);
     }
 }

@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * Obsolete files and directories, in the order of their deletion. Another thread deletes them, because a file system needs tens
- * of milliseconds for each 100 MB in its cache.
+ * A batch of obsolete files and directories, in the order in which to delete them. This runs off the shard thread,
+ * because deleting a file takes tens of milliseconds for each 100 MB of it in the page cache.
  *
- * <p>Immutable. The caller must run the ticket; a lost ticket leaves its files to the next start.
+ * <p>Immutable. If the caller does not run {@link #remove}, the files stay until the next start.
  */
 public final class RemovalTicket {
 

@@ -8,12 +8,17 @@ import java.util.PriorityQueue;
 import java.util.Set;
 
 /**
- * Obsolete files and directories, and when they may be deleted ({@code file.delete.delay.ms}). The list is not saved: a start
- * finds them again.
+ * The queue of obsolete files and directories, each with the time from which it may be deleted
+ * ({@code file.delete.delay.ms}). The queue is not persisted, because the next start recognizes such files by their
+ * names.
  */
 final class Removals {
 
-    /** @param order the insertion order, so that a directory is deleted after its files */
+    /**
+     * A path that may be deleted from {@code dueMs} on.
+     *
+     * @param order the insertion order, so that a directory is deleted after its files
+     */
     private record Removal(Path path, long dueMs, long order) {}
 
     private final PriorityQueue<Removal> waiting =
@@ -24,7 +29,10 @@ final class Removals {
         waiting.add(new Removal(path, dueMs, added++));
     }
 
-    /** Makes the files of one log due now. Readers that have opened them are not affected. */
+    /**
+     * Cancels the deletion delay for the obsolete files in one log's directory. Readers that have these files open are
+     * not affected.
+     */
     void skipDelay(Path logDirectory, long nowMs) {
         List<Removal> delayed = waiting.stream()
                 .filter(it ->

@@ -43,7 +43,7 @@ final class RetentionPass {
         if (segment.maxTimestampMs() >= 0) {
             return segment.maxTimestampMs();
         }
-        Disk disk = log.shard().bench().disk();
+        Disk disk = log.shard().resources().disk();
         Path file = log.files().directory().resolve(SegmentFiles.name(segment.baseOffset(), SegmentFiles.LOG));
         return disk.exists(file) ? disk.modifiedMs(file) : nowMs;
     }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The logs of all partitions that one thread (a shard) owns. Every method is called from that thread.
  *
- * <p>Appends are grouped into turns. However many appends a turn has, it costs one system call per partition and one
+ * <p>Appends are grouped into turns: a turn is all appends up to the next {@link #endTurn}. However many it has, it costs one system call per partition and one
  * sync:
  *
  * <pre>{@code
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * TurnEnd end = shard.endTurn(now);                // one gathering write per partition; failures are reported here
  * if (!end.ticket().isEmpty()) {
  *     syncThread: end.ticket().sync();             // blocking, off the shard's thread
- *     shard.onSynced(end.ticket());                // back on it: durableEndOffset() of its logs has moved
+ *     shard.onSynced(end.ticket());                // on the shard's thread; advances durableEndOffset()
  *     // or shard.onSyncFailed(end.ticket(), error): its logs are offline
  *     shard.endTurn(now);                          // hands out the next ticket, if anything came meanwhile
  * }
@@ -47,10 +47,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardLog implements AutoCloseable {
 
-    /** The most paths in one {@link RemovalTicket}. Each may take long, since a file can have a gigabyte. */
+    /** The maximum number of paths in one {@link RemovalTicket}. It is small, because deleting one file of a gigabyte takes long. */
     private static final int REMOVALS_PER_TICKET = 8;
 
-    /** The number of logs that a request may load between two checks of {@link #makeRoom}. */
+    /** {@link #makeRoom} checks the number of loaded logs once per this many partitions of a request. */
     private static final int LOGS_PER_MEMORY_CHECK = 1_000;
 
     private final Disk disk;
@@ -58,8 +58,8 @@ public final class ShardLog implements AutoCloseable {
     private final List<LogDirectory> logDirs;
     private final Map<TopicPartition, PartitionLog> logs = new LinkedHashMap<>();
     private final List<LogFailure> openFailures = new ArrayList<>();
-    // Partitions that were deleted while a sync ticket was writing their files. Those files may end up in a new log of
-    // the same name.
+    // Partitions that were deleted while a sync thread was writing their producer snapshot or epoch file. Those files
+    // may end up in the directory of a new log with the same name.
     private final Set<TopicPartition> strays = new LinkedHashSet<>(0);
     private final SyncTicket emptyTicket;
     private @Nullable SyncTicket inFlight;
@@ -133,7 +133,8 @@ public final class ShardLog implements AutoCloseable {
             if (!log.awaitsSpace()) {
                 log.logDir().journal().abandon(log);
             }
-            if (fault.kind() != Kind.NOT_FOUND) { // NOT_FOUND means that the log was deleted
+            // NOT_FOUND means that the log was deleted meanwhile, which is not a failure
+            if (fault.kind() != Kind.NOT_FOUND) {
                 failed.accept(new LogFailure(log.topicPartition(), fault));
             }
         }
@@ -167,7 +168,7 @@ public final class ShardLog implements AutoCloseable {
             return known;
         }
         LogDirectory logDir = moves.logDirForNewLog(partition);
-        // Existing journal entries with this topic id belong to a deleted log.
+        // Ignore all existing journal entries for the new log. Any with this topic id belong to a deleted log.
         LogCheckpoint empty = LogCheckpoint.empty(logDir.journal().lastSequence());
         PartitionLog log = new PartitionLog(state, logDir, partition, topicId, config, empty);
         log.create(checkpoints.mayListDeleted(partition) ? aside(log) : null);
@@ -180,12 +181,11 @@ public final class ShardLog implements AutoCloseable {
         return Optional.ofNullable(logs.get(partition));
     }
 
-    /** Returns how many producers the logs remember, and how many were evicted. */
+    /** Returns the shard's counts of tracked and evicted idempotent producers. */
     public ProducerMemory producerMemory() {
         return state.producers();
     }
 
-    /** Returns the moves of logs between log directories. */
     public LogMoves moves() {
         return moves;
     }
@@ -195,7 +195,7 @@ public final class ShardLog implements AutoCloseable {
         return Collections.unmodifiableCollection(logs.values());
     }
 
-    /** Removes the log at once, and schedules its files for {@link #removals}. Active readers keep their open files. */
+    /** Removes the log at once, and schedules its files for deletion through {@link #removals}. Readers that have files open can finish. */
     public void delete(TopicPartition partition) {
         moves.cancel(partition);
         PartitionLog log = logs.remove(partition);
@@ -215,7 +215,8 @@ public final class ShardLog implements AutoCloseable {
     }
 
     /**
-     * Writes the staged batches, and returns the next sync ticket unless one is in flight.
+     * Writes the batches that were appended since the last call, and returns the files to sync. There are none while an
+     * earlier sync is still in flight.
      *
      * @param nowMs the host's clock, milliseconds since the epoch
      */
@@ -264,8 +265,8 @@ public final class ShardLog implements AutoCloseable {
     }
 
     /**
-     * Returns true if the ticket has reached the limit of open files. The limit applies only if no append waits for the
-     * ticket.
+     * Returns true if the ticket holds as many files as the shard may keep open. Only background syncs and shutdown
+     * observe this limit; a sync that appends are waiting for does not.
      */
     private boolean isFull(SyncTicket ticket) {
         return ticket.fileCount() >= state.config().maxOpenFiles();
@@ -279,9 +280,9 @@ public final class ShardLog implements AutoCloseable {
     }
 
     /**
-     * Returns work for a second sync thread, which no append waits for. It creates the journal files, frees them by
-     * syncing segments, and {@linkplain WriteBack writes back unsynced logs}. Call it after {@link #endTurn}, and
-     * report its outcome like that of any ticket. At most one is in flight.
+     * Returns work for a second sync thread, for which no append waits. It creates the journal files, syncs segments so
+     * that journal space can be reused, and {@linkplain WriteBack writes back logs that are not synced otherwise}. Call
+     * it after {@link #endTurn}, and report its outcome as for any ticket. At most one background ticket is in flight.
      */
     public SyncTicket backgroundTicket() {
         if (background != null) {
@@ -321,7 +322,7 @@ public final class ShardLog implements AutoCloseable {
         }
     }
 
-    /** Handles a successful sync, and advances the durable end of the ticket's logs. */
+    /** Handles a successful sync, and advances the durable end offsets of the logs that it covered. */
     public void onSynced(SyncTicket ticket) {
         boolean isBackground = finish(ticket);
         ticket.promises().forEach(promise -> promise.log().tickets().synced(promise));
@@ -385,8 +386,9 @@ public final class ShardLog implements AutoCloseable {
     }
 
     /**
-     * Deletes files that the ticket wrote for a deleted log into its successor's directory. The new log has no such
-     * files yet, because only tickets write them.
+     * Cleans up after a log was deleted and recreated during a sync: the sync may have written the old log's producer
+     * snapshot or epoch file into the new directory. All such files can be deleted, because only a later sync can write
+     * them for the new log.
      */
     private void removeStrays() {
         for (TopicPartition partition : strays) {
@@ -403,9 +405,10 @@ public final class ShardLog implements AutoCloseable {
     }
 
     /**
-     * Unloads idle logs from memory; their next use loads them again. Call this often: it costs nothing unless a log is idle.
+     * Unloads idle logs from memory; their next use loads them again. Call this often: it is nearly free unless a log
+     * is idle.
      *
-     * @param rested receives each unloaded log
+     * @param rested receives each log that was unloaded
      */
     public void restIdle(long nowMs, Consumer<PartitionLog> rested) {
         state.updateTime(nowMs);
@@ -419,9 +422,10 @@ public final class ShardLog implements AutoCloseable {
     }
 
     /**
-     * Periodically unloads logs while a request iterates over partitions, because it may load tens of thousands.
+     * Unloads logs if too many are in memory. Call it for each partition of a request, because one request may load
+     * tens of thousands of logs; it checks only now and then.
      *
-     * @param place the index of the next partition in the request
+     * @param place the index of the partition in the request
      */
     public void makeRoom(int place) {
         if (place % LOGS_PER_MEMORY_CHECK == LOGS_PER_MEMORY_CHECK - 1 && isCrowded()) {
@@ -429,12 +433,15 @@ public final class ShardLog implements AutoCloseable {
         }
     }
 
-    /** Returns true if {@link #restIdle} should run before more logs are loaded. */
+    /** Returns true if so many logs are loaded that {@link #restIdle} should unload some before more are loaded. */
     public boolean isCrowded() {
         return state.inMemory().isCrowded(logs.size());
     }
 
-    /** Returns the logs whose preallocated space the next {@link #tick} cuts off. The kernel reads their last blocks for that. */
+    /**
+     * Returns the logs whose preallocated space the next {@link #tick} will truncate. The truncation reads each file's
+     * last block, so the caller can prefetch it.
+     */
     public List<PartitionLog> toBeTrimmed() {
         return state.rooms().idle().toList();
     }
@@ -451,10 +458,7 @@ public final class ShardLog implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns a few obsolete files whose deletion delay has passed, for another thread to delete. The ticket may be
-     * empty.
-     */
+    /** Returns a few obsolete files whose deletion delay has passed, for another thread to delete. The ticket may be empty. */
     public RemovalTicket removals(long nowMs) {
         List<Path> due = new ArrayList<>(0);
         while (due.size() < REMOVALS_PER_TICKET && state.removals().hasDue(nowMs)) {
@@ -464,15 +468,16 @@ public final class ShardLog implements AutoCloseable {
     }
 
     /**
-     * Ends the turn, syncs all logs and writes a clean checkpoint, so that the next start needs no recovery. It blocks,
-     * and no ticket may be in flight. A directory that fails meanwhile is recovered at the next start.
+     * Writes the pending appends, syncs all logs and writes a clean checkpoint, so that the next start needs no
+     * recovery. It blocks, and no sync may be in flight. A directory that fails meanwhile is recovered at the next
+     * start.
      */
     @Override
     public void close() {
         close(SyncTicket.Spread.NONE);
     }
 
-    /** Like {@link #close()}, but runs the syncs through {@code spread}. */
+    /** Like {@link #close()}, but uses {@code spread} to sync files in parallel. */
     public void close(SyncTicket.Spread spread) {
         if (inFlight != null || background != null) {
             throw new IllegalStateException("a ticket is in flight");
@@ -480,7 +485,7 @@ public final class ShardLog implements AutoCloseable {
         long nowMs = state.nowMs();
         writeStaged(nowMs);
         while (recoverNext(failure -> {})) {
-            // no log may need an old journal after a clean shutdown
+            // Recover all remaining logs, because the start after a clean shutdown does not read the old journals.
         }
         logDirs.forEach(logDir -> state.unsynced().addAll(logDir.journal().covered()));
         for (PartitionLog log : logs.values()) {
@@ -501,7 +506,7 @@ public final class ShardLog implements AutoCloseable {
             ticket = endTurn(nowMs, true).ticket();
         }
         logDirs.forEach(this::closeLogDir);
-        state.bench().files().closeAll();
+        state.resources().files().closeAll();
     }
 
     private void closeLogDir(LogDirectory logDir) {

@@ -10,7 +10,7 @@ import io.tailrace.log.segment.FileRoom;
  *
  * @param shard the zero-based index of the shard, used in its file names
  * @param maxOpenFiles the size of the LRU cache of open segment and index files
- * @param maxLogsInMemory the maximum number of loaded logs; unloaded logs reduce it
+ * @param maxLogsInMemory the maximum number of loaded logs; the limit is lower if there are many unloaded logs
  * @param minFreeBytes with less free space in a log directory, producers get a retriable error; fetches continue
  * @param checkpointIntervalMs how often recovery points are written, which bounds the work of crash recovery
  * @param producers the limits of the producer state

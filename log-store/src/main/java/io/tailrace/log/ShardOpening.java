@@ -36,7 +36,7 @@ final class ShardOpening {
         this.state = state;
         this.defaults = defaults;
         this.owns = owns;
-        this.disk = state.bench().disk();
+        this.disk = state.resources().disk();
         this.firstSequence = state.checkpointSequence();
     }
 
@@ -74,45 +74,48 @@ final class ShardOpening {
     private PartitionLog open(LogDirectories.Found found, LogDirectory logDir, LogDirectories.Listing listing) {
         ShardCheckpoint.Entry entry = found.entry();
         if (entry != null && found.isClean()) {
-            var known = entry.log().withJournalFloor(firstSequence - 1); // ignore all entries of older journals
+            // the log was closed cleanly, so ignore all journal entries of earlier starts
+            var known = entry.log().withJournalFloor(firstSequence - 1);
             PartitionLog log = new PartitionLog(state, logDir, found.partition(), entry.topicId(), defaults, known);
             log.state().syncs().checkpointedAt(entry.log().recoveryPoint());
             return log;
         }
-        state.requestCheckpoint(); // the checkpoint records the topic ids of logs created before the crash
+        // write a full checkpoint soon, to record the topic ids of logs that were created just before the crash
+        state.requestCheckpoint();
         Path directory = logDir.path().resolve(found.partition().toString());
         long recoveryPoint = entry == null ? 0 : entry.log().recoveryPoint();
         long logStart = entry == null ? 0 : entry.log().logStartOffset();
         Path noteFile = directory.resolve(TruncationNote.FILE);
         Optional<TruncationNote> note =
-                disk.exists(noteFile) // few logs have one, and this check is cheaper than a failed open
+                disk.exists(noteFile) // few logs have a note, and this check is cheaper than a failed open
                         ? DurableFile.read(disk, noteFile).flatMap(TruncationNote::decode)
                         : Optional.empty();
-        boolean beganAnew = false;
+        boolean wasRestarted = false;
         if (note.isPresent() && note.get().checkpointSequence() >= found.sequence()) {
             recoveryPoint = Math.min(recoveryPoint, note.get().recoveryPoint());
             logStart = note.get().logStartOffset();
-            beganAnew = note.get().recoveryPoint() <= logStart;
+            wasRestarted = note.get().recoveryPoint() <= logStart;
         }
         Optional<Uuid> written = DurableFile.read(disk, directory.resolve(PartitionMetadata.FILE))
                 .flatMap(PartitionMetadata::decode);
         Uuid topicId = written.orElse(entry == null ? Uuid.ZERO_UUID : entry.topicId());
         if (entry != null && !topicId.equals(entry.topicId())) {
-            entry = null; // the log was deleted and recreated after the checkpoint
+            entry = null; // the checkpoint entry belongs to an earlier, deleted log with the same name
             recoveryPoint = 0;
             logStart = 0;
         }
         // If the log was emptied and restarted at another offset, the checkpoint's epochs and producers no longer
         // apply.
         List<EpochStart> epochs =
-                entry == null || beganAnew ? List.of() : entry.log().epochs();
-        long forgottenUpTo = entry == null || beganAnew
-                ? ProducerStates.ANYBODY
+                entry == null || wasRestarted ? List.of() : entry.log().epochs();
+        long forgottenUpTo = entry == null || wasRestarted
+                ? ProducerStates.ANY_FORGOTTEN
                 : entry.log().forgottenUpTo();
-        // Compaction never passes the recovery point, so a truncation below it also lowers the cleaned offset.
+        // If the log was truncated after the checkpoint, its recovery point is now lower. Lower the end of the
+        // compacted part with it, because compaction never passes the recovery point.
         long cleaned = entry == null ? 0 : Math.min(entry.log().cleanedEndOffset(), recoveryPoint);
         long floor = Math.max(
-                entry == null ? floorOfUnknown(listing) : entry.log().journalFloor(),
+                entry == null ? journalFloorOfUnlistedLog(listing) : entry.log().journalFloor(),
                 note.map(TruncationNote::journalFloor).orElse(0L));
         var known = new LogCheckpoint(
                 logStart, recoveryPoint, Math.max(recoveryPoint, logStart), 0, floor, cleaned, forgottenUpTo, epochs);
@@ -123,36 +126,41 @@ final class ShardOpening {
         if (note.isPresent()) {
             log.state().syncs().truncationNoted();
         }
-        if (beganAnew) {
+        if (wasRestarted) {
             forgetDerived(log);
         }
         recover(log, logDir, listing.journals(), written.isEmpty());
         return log;
     }
 
-    /** Deletes snapshots and epochs that a ticket may have written for the log's previous content. */
+    /**
+     * Deletes the producer snapshots and the epoch file of a log that was emptied before the crash, because they may
+     * describe its previous content.
+     */
     private static void forgetDerived(PartitionLog log) {
         try {
             log.state().files().removeDerived();
         } catch (StorageException e) {
-            log.state().fence(LogDirectory.offline(e)); // only the next start repeats this step
+            // keep the log offline until the next start, which is the only place that retries this cleanup
+            log.state().fence(LogDirectory.offline(e));
         }
     }
 
     /**
-     * Returns the journal sequence up to which entries are ignored for a log that is in no checkpoint.
+     * For a log that no checkpoint lists, returns the sequence number up to which its journal entries are ignored.
      *
-     * <p>Its old entries were never acknowledged, because a log's first sync also writes a checkpoint, and they may
-     * belong to a deleted log of the same topic. So all are ignored, unless a checkpoint is unreadable and might have
-     * listed the log.
+     * <p>Normally all old entries are ignored. They were never acknowledged, because a log's first sync also writes a
+     * checkpoint, and they may belong to a deleted log of the same topic. But if a checkpoint is unreadable, it may
+     * have listed the log, so none are ignored.
      */
-    private long floorOfUnknown(LogDirectories.Listing listing) {
+    private long journalFloorOfUnlistedLog(LogDirectories.Listing listing) {
         return listing.isWhole() ? firstSequence - 1 : 0;
     }
 
     /**
-     * Renames a log that has no topic id in its directory or in a checkpoint. A crash interrupted its creation, so none
-     * of its records was acknowledged. A non-empty log is kept for inspection.
+     * Moves a log out of the way that has no topic id, neither in its directory nor in a checkpoint. A crash has
+     * interrupted its creation, so none of its records was acknowledged. An empty log is deleted; any other is kept for
+     * inspection.
      */
     private boolean setAside(PartitionLog log) {
         Path directory = log.state().files().directory();
@@ -187,7 +195,9 @@ final class ShardOpening {
         } catch (StorageException e) {
             log.state().fence(e);
             if (log.topicId().equals(Uuid.ZERO_UUID)) {
-                log.state().forgetRecovery(); // only the next start sets such a log aside
+                // Do not retry the recovery in this process. A log without a topic id must be moved away, which happens
+                // only at startup.
+                log.state().forgetRecovery();
             }
         }
     }

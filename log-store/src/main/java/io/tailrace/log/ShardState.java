@@ -5,7 +5,7 @@ import io.tailrace.log.append.AppendPreparation;
 import io.tailrace.log.append.DecompressionLimits;
 import io.tailrace.log.recovery.LogLoader;
 import io.tailrace.log.segment.OpenFiles;
-import io.tailrace.log.segment.Workbench;
+import io.tailrace.log.segment.ShardResources;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -19,7 +19,7 @@ import org.apache.kafka.common.TopicPartition;
 final class ShardState {
 
     private final ShardLogConfig config;
-    private final Workbench bench;
+    private final ShardResources resources;
     private final AppendPreparation preparation = new AppendPreparation(DecompressionLimits.DEFAULT);
     private final Set<PartitionLog> staged = new LinkedHashSet<>();
     private final Set<PartitionLog> unsynced = new LinkedHashSet<>();
@@ -27,7 +27,7 @@ final class ShardState {
     private final ArrayDeque<PartitionLog> unrecovered = new ArrayDeque<>();
     private final Set<PartitionLog> awaitingSpace = new LinkedHashSet<>();
     private final Removals removals = new Removals();
-    private final FileRooms rooms = new FileRooms();
+    private final PreallocatedLogs rooms = new PreallocatedLogs();
     private final WriteBack writeBack = new WriteBack();
     private final LogsInMemory<LogState> inMemory;
     private final ProducerMemory producers;
@@ -43,7 +43,7 @@ final class ShardState {
     ShardState(LogDirectories directories, ShardLogConfig config, long nowMs) {
         this.config = config;
         this.producers = new ProducerMemory(config.producers());
-        this.bench = new Workbench(new OpenFiles(directories.disk(), config.maxOpenFiles()), config.room());
+        this.resources = new ShardResources(new OpenFiles(directories.disk(), config.maxOpenFiles()), config.room());
         this.inMemory = new LogsInMemory<>(config.maxLogsInMemory(), LogState::usedAtMs);
         this.firstSequence = directories.firstSequence();
         this.checkpointSequence = firstSequence;
@@ -54,51 +54,51 @@ final class ShardState {
         return config;
     }
 
-    Workbench bench() {
-        return bench;
+    ShardResources resources() {
+        return resources;
     }
 
     AppendPreparation preparation() {
         return preparation;
     }
 
-    /** Logs with batches to be written at the end of the turn. */
+    /** Returns the logs with appended batches that {@link ShardLog#endTurn} has yet to write. */
     Set<PartitionLog> staged() {
         return staged;
     }
 
-    /** Logs with unsynced changes, whether or not a sync is due. */
+    /** Returns the logs with unsynced changes, whether or not their flush policy requires a sync yet. */
     Set<PartitionLog> unsynced() {
         return unsynced;
     }
 
-    /** Logs with entries in the journal that no ticket covers yet. */
+    /** Returns the logs with new journal entries that have not been handed to a sync yet. */
     Set<PartitionLog> journaled() {
         return journaled;
     }
 
-    /** Logs that have entries in an old journal and await crash recovery. */
+    /** Returns the logs that await crash recovery and have entries in the journal of an earlier start. */
     ArrayDeque<PartitionLog> unrecovered() {
         return unrecovered;
     }
 
-    /** Logs whose crash recovery has failed on a full disk. */
+    /** Returns the logs whose crash recovery has failed on a full disk. */
     Set<PartitionLog> awaitingSpace() {
         return awaitingSpace;
     }
 
-    /** Logs that are loaded. */
+    /** Returns the tracker of the loaded logs, which decides when to unload them. */
     LogsInMemory<LogState> inMemory() {
         return inMemory;
     }
 
-    /** Obsolete files, to be removed a few at a time. */
+    /** Returns the queue of obsolete files that await deletion. */
     Removals removals() {
         return removals;
     }
 
-    /** Logs that were written to and have preallocated space in their files. */
-    FileRooms rooms() {
+    /** Returns the tracker of the logs whose active segment has preallocated space. */
+    PreallocatedLogs rooms() {
         return rooms;
     }
 
@@ -106,26 +106,29 @@ final class ShardState {
         return writeBack;
     }
 
-    /** Requests a full checkpoint with the next ticket. */
+    /** Requests that the next sync write a full checkpoint. */
     void requestCheckpoint() {
         isCheckpointDue = true;
     }
 
-    /** Requests a checkpoint of this partition with the next ticket, for state that is stored nowhere else. */
+    /**
+     * Requests that the next sync write a checkpoint of this partition. Use it for state that only checkpoints store,
+     * such as the log start offset.
+     */
     void requestCheckpoint(TopicPartition partition) {
         changed.add(partition);
     }
 
     /**
-     * Like {@link #requestCheckpoint(TopicPartition)}, but a full disk must not skip the write: it holds the topic id
-     * of a new log.
+     * Like {@link #requestCheckpoint(TopicPartition)}, but the checkpoint may not be skipped on a full disk, because it
+     * stores the topic id of a new log.
      */
     void needCheckpoint(TopicPartition partition) {
         changed.add(partition);
         isCheckpointNeeded = true;
     }
 
-    /** Returns the raised log start offsets that no durable checkpoint has yet. */
+    /** Returns the log start offsets that were raised, but are not in a durable checkpoint yet. */
     Map<TopicPartition, Long> movedStarts() {
         return movedStarts;
     }
@@ -168,7 +171,7 @@ final class ShardState {
         return Long.toHexString(firstSequence) + "x" + config.shard() + "x" + names++;
     }
 
-    /** Returns the time that the host last passed in. */
+    /** Returns the current time, as last passed in by the caller of the shard. The log store reads no clock itself. */
     long nowMs() {
         return nowMs;
     }
@@ -177,8 +180,12 @@ final class ShardState {
         this.nowMs = nowMs;
     }
 
-    /** @param retired receives the files to delete later */
+    /**
+     * Returns a loader for the logs of this shard.
+     *
+     * @param retired receives the files to delete later
+     */
     LogLoader loader(Consumer<Path> retired) {
-        return new LogLoader(bench, config.producers(), retired, nowMs);
+        return new LogLoader(resources, config.producers(), retired, nowMs);
     }
 }

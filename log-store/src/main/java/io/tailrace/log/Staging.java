@@ -22,9 +22,11 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends batches to one log. It checks them, assigns offsets and stages them; {@link #writeAll} writes them at the end of the turn.
+ * Appends batches to one log. It validates them, assigns their offsets, and stages them in memory. {@link #writeAll}
+ * writes the staged batches when the caller ends the turn ({@link ShardLog#endTurn}).
  *
- * <p>Staging a batch updates leader epochs and producer states at once, so the next batch of the turn is checked against them.
+ * <p>Staging a batch updates the leader epochs and the producer state at once, so the next batch is checked against it
+ * even before it is written.
  */
 final class Staging {
 
@@ -39,7 +41,7 @@ final class Staging {
         this.shard = state.shard();
     }
 
-    /** See {@link PartitionLog#append}. */
+    /** Implements {@link PartitionLog#append}: validates the batches and stages them for writing. */
     AppendResult append(
             ByteBuffer buffer,
             int leaderEpoch,
@@ -72,7 +74,7 @@ final class Staging {
 
     private AppendResult stage(
             LoadedLog loaded, PreparedAppend.Ready ready, AppendOrigin origin, TransactionTerms terms) {
-        RecordBatchView view = shard.bench().view().over(ready.batches());
+        RecordBatchView view = shard.resources().view().over(ready.batches());
         AppendResult known = ProducerCheck.of(loaded.producers(), view, origin, terms, state);
         if (known != null) {
             return known;
@@ -83,13 +85,18 @@ final class Staging {
                 ready.firstOffset(), ready.endOffset(), ready.logAppendTimeMs(), state.logStartOffset());
     }
 
-    /** Stages batches that already have offsets, starting at {@link LogState#nextOffset}. */
+    /**
+     * Queues batches that already have offsets for writing, and applies them to the leader epochs and the producer
+     * state. They must start at {@link LogState#nextOffset}.
+     */
     void stage(LoadedLog loaded, ByteBuffer buffer, long endOffset) {
         boolean isWide = endOffset - state.nextOffset() > Segments.BUFFER_OFFSETS;
         int position = buffer.position();
-        RecordBatchView view = shard.bench().view().over(buffer);
+        RecordBatchView view = shard.resources().view().over(buffer);
         while (view.next()) {
-            if (isWide) { // the offsets span so wide a range that a segment may have to begin at any batch
+            // Stage each batch separately. Their offsets span so wide a range that a segment may have to roll between
+            // any two of them.
+            if (isWide) {
                 batches.add(buffer.slice(position, view.sizeInBytes()));
                 position += view.sizeInBytes();
             }
@@ -123,7 +130,7 @@ final class Staging {
         return batches.isEmpty();
     }
 
-    /** Throws if batches are staged, because the caller would lose them. */
+    /** Throws if appended batches are still waiting to be written, because the caller's operation would lose them. */
     void requireEmpty() {
         if (!batches.isEmpty()) {
             throw new IllegalStateException("batches of " + state.partition() + " are staged: end the turn first");
@@ -131,7 +138,8 @@ final class Staging {
     }
 
     /**
-     * Writes all batches of a turn to their segments. Small writes also go to the journal, so that one sync makes them all durable.
+     * Writes the staged batches of all logs to their segments. Small writes also go to the journal, so that one sync
+     * makes them all durable.
      *
      * @param failures receives an entry for each failed write
      */
@@ -168,8 +176,8 @@ final class Staging {
     }
 
     /**
-     * Writes small appends to their segments and then to the journal. This order keeps a batch whose segment write
-     * failed out of the journal.
+     * Writes small appends to their segments, and then to the journal. In this order, a batch whose segment write has
+     * failed never reaches the journal, from which recovery would restore it.
      */
     private static void writeJournaled(
             LogDirectory logDir, List<Staging> small, List<LogFailure> failures, long nowMs) {
@@ -206,7 +214,10 @@ final class Staging {
         }
     }
 
-    /** Returns true if the staged batches may go through the journal. */
+    /**
+     * Returns true if the pending batches may be made durable through the journal: the topic syncs every batch, and all
+     * earlier batches are journaled or synced.
+     */
     private boolean isJournalable() {
         return state.fault() == null
                 && state.config().flush().syncsEveryBatch()
@@ -241,7 +252,7 @@ final class Staging {
         shard.unsynced().add(state.log());
     }
 
-    /** Clears the staged batches at the end of the turn. */
+    /** Forgets the staged batches, after they were written or have failed. */
     void clear() {
         batches.clear();
         aborts.clear();
@@ -286,7 +297,10 @@ final class Staging {
         }
     }
 
-    /** On a full disk the log stays online: it returns to its earlier end, and is reloaded at its next use. */
+    /**
+     * Handles a failed segment write. If the disk was merely full, the files are truncated to their state before the
+     * write, and the log is reloaded at its next use. After any other failure, the log directory goes offline.
+     */
     private void rollBack(Segments segments, Segments.Mark mark, StorageException cause) {
         if (cause.kind() != Kind.NO_SPACE) {
             state.fail(cause);

@@ -28,7 +28,7 @@ final class SyncState {
 
     /** Records that a journal sync made the log durable up to {@code endOffset}. The segments may still be unsynced. */
     void journalSyncedTo(long endOffset) {
-        isNameDurable = true; // the ticket that synced the journal also synced a new log's directory name
+        isNameDurable = true; // for a new log, the same sync has also made its directory entry durable
         durableEndOffset = Math.max(durableEndOffset, endOffset);
     }
 
@@ -39,7 +39,10 @@ final class SyncState {
         wasJournaled = true;
     }
 
-    /** Records that a failed journal write may have left an entry of this log. */
+    /**
+     * Records that the journal may hold an entry of this log, because a failed journal write can still have reached the
+     * disk.
+     */
     void mayBeJournaled() {
         wasJournaled = true;
     }
@@ -57,7 +60,10 @@ final class SyncState {
         return syncedEndOffset;
     }
 
-    /** Returns the number of truncations. A ticket from before a truncation must not advance the durable end. */
+    /**
+     * Returns how often the log has been truncated. A sync that began before the latest truncation must not advance the
+     * durable end offset.
+     */
     int truncations() {
         return truncations;
     }
@@ -71,7 +77,7 @@ final class SyncState {
     void truncatedTo(long endOffset) {
         syncedEndOffset = Math.min(syncedEndOffset, endOffset);
         durableEndOffset = Math.min(durableEndOffset, endOffset);
-        coveredEndOffset = -1; // no journaling until the truncation is synced
+        coveredEndOffset = -1; // keep new appends out of the journal until the truncation is synced
         truncations++;
         isChanged = true;
         filesChanged = true;
@@ -83,7 +89,7 @@ final class SyncState {
         unsyncedSinceMs = Math.min(unsyncedSinceMs, nowMs);
     }
 
-    /** @return the bytes that were written since the last sync or {@link WriteBack} */
+    /** Counts written bytes, and returns the total since the last sync or {@link WriteBack}. */
     long addDirtyBytes(int bytes) {
         dirtyBytes += bytes;
         return dirtyBytes;
@@ -93,7 +99,7 @@ final class SyncState {
         dirtyBytes = 0;
     }
 
-    /** Marks the log as new: the name of its directory is not durable yet. */
+    /** Marks the log as newly created, which means that its directory entry is not durable yet. */
     void created() {
         isNew = true;
     }
@@ -114,12 +120,12 @@ final class SyncState {
         return isNew;
     }
 
-    /** Returns true if a journal sync has made the name of a new log's directory durable. */
+    /** Returns true if a new log's directory entry has been synced, together with its first journal entries. */
     boolean isNameDurable() {
         return isNameDurable;
     }
 
-    /** Returns true if the next ticket must sync the log. */
+    /** Returns true if the log must be part of the next sync, by its flush policy or because its files have changed. */
     boolean isDue(LogConfig.FlushConfig flush, long nowMs) {
         return snapshotDue
                 || filesChanged
@@ -127,7 +133,7 @@ final class SyncState {
                 || (unsyncedRecords > 0 && nowMs - unsyncedSinceMs >= flush.intervalMs());
     }
 
-    /** Records that all pending changes were added to a ticket. */
+    /** Records that all of the log's pending changes were handed to a sync, which is now in flight. */
     void collected() {
         isInTicket = true;
         unsyncedRecords = 0;
@@ -158,7 +164,7 @@ final class SyncState {
         wasJournaled = false;
     }
 
-    /** Returns true while a foreground ticket is syncing the log's segments. */
+    /** Returns true while a foreground sync of the log's segments is in flight. */
     boolean isInTicket() {
         return isInTicket;
     }
@@ -180,14 +186,17 @@ final class SyncState {
         return isTruncationNoted;
     }
 
-    /** Returns and clears the flag that the directory has a truncation note. */
+    /**
+     * Returns true if the log's directory has a {@link TruncationNote} that no checkpoint covers yet, and clears that
+     * flag.
+     */
     boolean takeTruncationNote() {
         boolean noted = isTruncationNoted;
         isTruncationNoted = false;
         return noted;
     }
 
-    /** Returns the highest recovery point that a checkpoint on disk may have. */
+    /** Returns the highest recovery point that any checkpoint on disk may have for this log. */
     long checkpointed() {
         return checkpointed;
     }

@@ -19,21 +19,23 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A sync ticket: the files that one group commit must sync. The shard passes the ticket to a sync thread, which calls
- * {@link #sync}. The outcome goes to {@link ShardLog#onSynced} or {@link ShardLog#onSyncFailed}. At most one ticket is
- * in progress. Later writes go into the next one, which the first {@link ShardLog#endTurn} after the outcome returns.
+ * The files that one group commit must sync. The shard passes the ticket to a sync thread, which calls {@link #sync},
+ * and reports the outcome to {@link ShardLog#onSynced} or {@link ShardLog#onSyncFailed}.
  *
- * <p>It syncs the data first, then the small files that describe the data, and the directories last.
+ * <p>At most one foreground ticket is in flight. Writes made meanwhile go into the next one, which
+ * {@link ShardLog#endTurn} returns once the outcome is reported.
+ *
+ * <p>A ticket syncs the data first, then the small files that describe the data, and the directories last.
  */
 public final class SyncTicket {
 
-    /** The files in which a ticket makes a log's batches durable. */
+    /** Where a sync makes a log's batches durable: in its segments or in the journal. */
     enum Place {
         SEGMENTS,
         JOURNAL
     }
 
-    /** The snapshot offset if the ticket writes no producer snapshot of the log. */
+    /** The value of {@link Promise#snapshotOffset} if the sync writes no producer snapshot for the log. */
     static final long NO_SNAPSHOT = -1;
 
     /**
@@ -55,16 +57,19 @@ public final class SyncTicket {
         void run(List<Runnable> pieces);
 
         /**
-         * Makes the files of a log directory durable with one call, where that is safe and quick.
+         * Tries to make the files durable with one sync of their whole file system, if that is safe and faster.
          *
-         * @return false if it did nothing
+         * @return false if it did nothing, so that each file must be synced separately
          * @throws StorageException if the sync failed
          */
         default boolean syncTogether(Path directory, List<DiskFile> files) {
             return false;
         }
 
-        /** Like {@link #run}, for the syncs of files that {@link #syncTogether} has declined. */
+        /**
+         * Like {@link #run}, for the syncs of individual files after {@link #syncTogether} has returned false. An
+         * implementation can time them, to compare the two methods.
+         */
         default void syncSingly(List<Runnable> pieces) {
             run(pieces);
         }
@@ -73,26 +78,32 @@ public final class SyncTicket {
     /** The maximum number of parallel tasks per ticket. More than four gained little on the measured disks. */
     public static final int PIECES = 4;
 
-    /** The minimum number of files for {@link Spread#syncTogether}, which itself takes two calls. */
+    /**
+     * The minimum number of files for which a sync of the whole file system is tried. It takes two system calls itself,
+     * so it cannot pay for fewer.
+     */
     private static final int MIN_FILES_TO_SYNC_TOGETHER = 3;
 
     private record Step(LogDirectory directory, Runnable work) {}
 
     private record Work(LogDirectory directory, Runnable work, Runnable done) {}
 
-    /** The behaviour of a write on a full disk. */
+    /** What happens when writing a small file, such as a checkpoint, fails because the disk is full. */
     private enum WhenFull {
-        /** Fails, and takes the log directory offline. */
+        /** The sync fails, and the log directory goes offline. */
         FAIL,
-        /** Skips the write, and sets {@link #lackedRoom}. */
+        /** The file is not written, and {@link #lackedRoom} reports that. */
         REPORT,
-        /** Skips the write silently. */
+        /** The file is not written, and the failure is ignored. */
         SKIP
     }
 
     /**
+     * A small file that the sync thread writes atomically.
+     *
      * @param replaced files to delete once the new file is durable
-     * @param isTaken set by the sync thread to start the write, or by the shard thread to cancel it
+     * @param isTaken set by the sync thread to start the write, or by the shard thread to cancel it, whichever comes
+     *     first
      */
     private record Write(
             LogDirectory directory,
@@ -108,19 +119,19 @@ public final class SyncTicket {
     private final Map<LogDirectory, Set<Path>> directories = new LinkedHashMap<>();
     private final List<Write> writes = new ArrayList<>();
     private final List<Work> works = new ArrayList<>(0);
-    // Written by sync threads, and read by the shard thread after the ticket returns. The handoff establishes
-    // happens-before.
+    // The following fields need no synchronization. The sync threads write them, and the shard thread reads them only
+    // after the ticket has been handed back.
     private final Map<LogDirectory, StorageException> failed = new LinkedHashMap<>();
     private boolean lackedRoom;
 
-    /** The result of each {@link Spread#syncTogether}. */
+    /** For each log directory in which a sync of the whole file system was tried, whether it was done. */
     private final Map<LogDirectory, Boolean> together = new ConcurrentHashMap<>();
 
     SyncTicket(Disk disk) {
         this.disk = disk;
     }
 
-    /** Returns true if there is nothing to sync. An empty ticket needs no {@link #sync} and no outcome. */
+    /** Returns true if there is nothing to sync. The caller then need not call {@link #sync} or report an outcome. */
     public boolean isEmpty() {
         return works.isEmpty() && promises.isEmpty() && files.isEmpty() && directories.isEmpty() && writes.isEmpty();
     }
@@ -143,7 +154,7 @@ public final class SyncTicket {
         return count;
     }
 
-    /** Returns the logs whose durable end this ticket advances. */
+    /** Returns the logs whose durable end offset this sync advances. */
     public List<PartitionLog> logs() {
         return promises.stream().map(Promise::log).toList();
     }
@@ -191,8 +202,8 @@ public final class SyncTicket {
     }
 
     /**
-     * Cancels the writes into a directory whose name may be reused by a new log. The shard thread may call this while
-     * the ticket is in flight.
+     * Cancels the pending file writes in a deleted log's directory, because a new log may reuse that path. The shard
+     * thread may call this while the sync is in flight.
      *
      * @return false if a write has already started, and may still create its file
      */
@@ -206,7 +217,7 @@ public final class SyncTicket {
         return isOff;
     }
 
-    /** Returns true if a full disk skipped a write with {@code onlyIfRoom}. */
+    /** Returns true if an optional write, such as a periodic checkpoint, was skipped because the disk was full. */
     boolean lackedRoom() {
         return lackedRoom;
     }
@@ -230,7 +241,7 @@ public final class SyncTicket {
         sync(Spread.NONE);
     }
 
-    /** Like {@link #sync()}, but runs the syncs through {@code spread}. */
+    /** Like {@link #sync()}, but uses {@code spread} to sync files in parallel. */
     public void sync(Spread spread) {
         run(works.stream().map(work -> new Step(work.directory, work.work)).toList(), spread);
         syncFiles(spread);
@@ -252,8 +263,8 @@ public final class SyncTicket {
     private void syncFiles(Spread spread) {
         List<Step> attempts = new ArrayList<>();
         files.forEach((directory, shared) -> {
-            // One sync of the whole file system also flushes the segments of journaled logs. Skip it if those outnumber
-            // the files to sync, since it would defeat the journal.
+            // Try one sync of the whole file system instead of one per file. Do not if the journaled logs outnumber
+            // these files: it would also flush their segments, which is the cost that the journal exists to avoid.
             if (shared.size() >= MIN_FILES_TO_SYNC_TOGETHER && shared.size() >= journaledLogs()) {
                 List<DiskFile> group = shared.stream().map(SharedFile::file).toList();
                 attempts.add(new Step(
@@ -304,7 +315,7 @@ public final class SyncTicket {
                 }
             });
         }
-        (count == 1 ? Spread.NONE : spread).run(pieces); // one file needs no other thread
+        (count == 1 ? Spread.NONE : spread).run(pieces); // a single task runs on this thread
         failures.forEach(own -> own.forEach(failed::putIfAbsent));
     }
 

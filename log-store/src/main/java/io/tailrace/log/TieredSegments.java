@@ -7,12 +7,15 @@ import io.tailrace.log.segment.SegmentRange;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The operations on a log whose older records are in a remote store. They throw as those of {@link PartitionLog} do. */
+/**
+ * The operations that tiered storage needs on a local log. They throw {@link io.tailrace.log.disk.StorageException}
+ * under the same conditions as those of {@link PartitionLog}.
+ */
 public final class TieredSegments {
     /**
-     * How long a producer may retry its last batch: librdkafka's delivery timeout, which is longer than Java's. The
-     * batch stays in the local log for this long, because a new replica copies only that log and could not detect the
-     * duplicate otherwise.
+     * How long a producer may retry its last batch: librdkafka's delivery timeout, which is longer than that of the
+     * Java client. Local retention keeps such a batch for this long even after its upload. A new replica copies only
+     * the local log, and could not detect the duplicate without it.
      */
     static final long RETRY_WINDOW_MS = 300_000;
 
@@ -20,7 +23,10 @@ public final class TieredSegments {
 
     private TieredSegments() {}
 
-    /** Returns the segments from {@code offset} on. The first one counts only the batches from there. */
+    /**
+     * Describes the local segments from {@code offset} on. If that offset lies inside a segment, only the part from
+     * there on is counted.
+     */
     public static List<RetainedSegment> from(PartitionLog log, long offset, long nowMs) {
         LogState state = log.state();
         return state.guarded(() -> {
@@ -49,8 +55,9 @@ public final class TieredSegments {
     }
 
     /**
-     * Applies the local retention to the segments below {@code uploadedEnd}. On a low disk it deletes all of them, and
-     * frees their space without {@code file.delete.delay.ms}.
+     * Applies the local retention to the segments that are already in the remote store, which are those below
+     * {@code uploadedEnd}. If the disk is nearly full, it deletes all of them, without waiting for
+     * {@code file.delete.delay.ms}.
      *
      * @return the number of deleted segments
      */

@@ -18,8 +18,8 @@ import org.apache.kafka.common.utils.internals.CloseableIterator;
  * Finds offsets by timestamp for ListOffsets. Such requests are rare, so it reads and decompresses the matching batch,
  * skipping keys and values.
  *
- * <p>A stored batch may be unchecked and malformed. The result is then the start of that batch, and the consumer deals
- * with it.
+ * <p>A stored batch may be malformed, if it was appended without validating its records. The search then returns the
+ * first offset of that batch, and leaves the error to the consumer.
  */
 public final class TimeSearch {
 
@@ -32,7 +32,8 @@ public final class TimeSearch {
             if (segment.maxTimestampMs() < timestampMs || segment.endOffset() <= fromInclusive) {
                 continue;
             }
-            // The matching records of a batch may all be below the start offset. Then try the next batch.
+            // Loop, because a batch can match by its maximum timestamp although all of its matching records lie below
+            // the start offset.
             long from = Math.max(fromInclusive, segment.baseOffset());
             while (true) {
                 Optional<BatchHit> hit = segment.firstBatchAtOrAfter(timestampMs, from);

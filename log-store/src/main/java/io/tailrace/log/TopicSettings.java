@@ -25,8 +25,8 @@ import org.apache.kafka.common.config.TopicConfig;
  * The table of topic settings: name, type, default, range, importance and a description of each. The admin APIs
  * describe topics from it; {@link LogConfig} is its parsed form.
  *
- * <p>Settings of Kafka's that this broker does not act upon (tiered storage, replication throttles) are not in the
- * table and are rejected as unknown, so no setting is silently ignored.
+ * <p>It has only the settings of the local log; those of tiered storage are defined elsewhere. {@link #checked} rejects
+ * every other name as unknown, so no setting is silently ignored.
  */
 public final class TopicSettings {
 

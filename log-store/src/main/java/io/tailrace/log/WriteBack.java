@@ -7,10 +7,10 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Flushes busy logs to disk in small pieces, for topics that do not sync every batch.
+ * Writes busy logs to disk in small pieces, for topics that do not sync every batch.
  *
- * <p>The kernel would write half a minute of their data at once, and the syncs of all other topics would wait for that.
- * A write-back does not advance the log's durable end.
+ * <p>Otherwise the kernel would write half a minute of their data at once, and the syncs of all other topics would wait
+ * for that. A write-back does not advance the log's durable end offset.
  */
 final class WriteBack {
 
@@ -19,14 +19,20 @@ final class WriteBack {
 
     private final Set<PartitionLog> due = new LinkedHashSet<>(0);
 
-    /** Notes bytes that were written to the log and that no sync will follow. */
+    /**
+     * Counts bytes that were written to a log without a sync, and queues the log for a write-back once it has enough of
+     * them.
+     */
     void written(PartitionLog log, int bytes) {
         if (log.state().syncs().addDirtyBytes(bytes) >= PIECE_BYTES) {
             due.add(log);
         }
     }
 
-    /** Adds the files of the log that has waited longest. A ticket takes one log, so that other syncs get their turn between pieces. */
+    /**
+     * Adds the files of the log that has waited longest for a write-back to the background sync. It takes only one log,
+     * so that other syncs can run in between.
+     */
     void addTo(SyncTicket ticket) {
         Iterator<PartitionLog> logs = due.iterator();
         if (!logs.hasNext()) {

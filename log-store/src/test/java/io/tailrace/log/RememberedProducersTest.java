@@ -95,7 +95,7 @@ class RememberedProducersTest {
     void aLogThatBeganLaterKnowsNothingOfWhatWasBefore() {
         log.truncateFullyAndStartAt(450);
         commit(shard);
-        assertThat(log.producers().forgottenUpTo()).isEqualTo(ProducerStates.ANYBODY);
+        assertThat(log.producers().forgottenUpTo()).isEqualTo(ProducerStates.ANY_FORGOTTEN);
         reopen();
 
         assertThat(appendPage(batch(NEW, 3, 1))).isInstanceOf(AppendResult.Appended.class);

@@ -16,15 +16,22 @@ import org.apache.kafka.common.utils.internals.CloseableIterator;
  * <p>The compression ratio is not limited, because valid data such as sparse bitmaps compresses extremely well.
  *
  * @param maxBytes the maximum decompressed size of a batch
- * @param maxHeldBytes the maximum size of data that must fit in memory at once: a rewritten record, or a codec's block
+ * @param maxHeldBytes the maximum size of any piece that must be in memory as a whole, such as a record that is
+ *     recompressed, or a codec's block
  */
 public record DecompressionLimits(long maxBytes, int maxHeldBytes) {
 
-    /** Allows 1 GiB per batch, which takes about half a second, and an eighth of the heap per record. */
+    /**
+     * The default limits: 1 GiB per batch, which takes about half a second to decompress, and an eighth of the heap for
+     * one record or block.
+     */
     public static final DecompressionLimits DEFAULT =
             new DecompressionLimits(1L << 30, Math.clamp(Runtime.getRuntime().maxMemory() / 8, 16 << 20, 1 << 30));
 
-    /** The heap that kafka-clients needs for an empty header, which takes two bytes in a record. */
+    /**
+     * The heap that kafka-clients needs for one parsed record header, even for an empty one that takes two bytes on the
+     * wire.
+     */
     private static final int PARSED_HEADER_BYTES = 100;
 
     public DecompressionLimits {
@@ -34,9 +41,11 @@ public record DecompressionLimits(long maxBytes, int maxHeldBytes) {
     }
 
     /**
-     * Returns the records of a stored batch, one at a time. A stored batch may be unchecked, or come from a larger heap.
+     * Returns an iterator over the records of a stored batch. The limits apply to stored batches too, because they may
+     * have been accepted without validation, or by a node with a larger heap.
      *
-     * @throws KafkaException here or from the iterator, if the records are malformed or one needs more than {@link #maxHeldBytes}
+     * @throws KafkaException here or from the iterator, if the records are malformed or one needs more than
+     *     {@link #maxHeldBytes}
      */
     public CloseableIterator<Record> records(RecordBatchView batch) {
         checkHeld(SnappyBlocks.largestBytes(batch));
@@ -67,7 +76,10 @@ public record DecompressionLimits(long maxBytes, int maxHeldBytes) {
         }
     }
 
-    /** Returns the maximum size of one record, given the topic's own limit. */
+    /**
+     * Returns the maximum decompressed size of one record: the topic's limit, capped by these limits. The cap is lower
+     * if the record must be {@code held} in memory.
+     */
     int maxRecordBytes(int topicLimit, boolean held) {
         return (int) Math.min(topicLimit, held ? maxHeldBytes : Math.min(maxBytes, Integer.MAX_VALUE));
     }

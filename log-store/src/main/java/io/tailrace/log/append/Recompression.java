@@ -29,7 +29,8 @@ final class Recompression {
                 int at = target.numRecords();
                 scan.accept(batch, record);
                 if (!scan.hasErrors()
-                        && bytes.position() <= maxBytes) { // otherwise the batch is rejected, so stop writing it
+                        // stop copying records once the batch is sure to be rejected, as invalid or too large
+                        && bytes.position() <= maxBytes) {
                     target.appendWithOffset(terms.nextOffset() + at, record);
                 }
             });

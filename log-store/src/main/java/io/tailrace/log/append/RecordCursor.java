@@ -16,8 +16,8 @@ import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /**
- * Streams the records of a stored batch. It holds no value, header or long key, so its memory does not depend on the
- * decompressed size. Not thread-safe.
+ * Iterates over the records of a stored batch without keeping values, headers or long keys in memory, so its memory use
+ * does not depend on the decompressed size. Not thread-safe.
  *
  * <p>All methods throw {@link KafkaException} if the records are malformed.
  */
@@ -77,7 +77,7 @@ public final class RecordCursor implements AutoCloseable {
         recordsLeft--;
         bytesLeft = Long.MAX_VALUE;
         bytesLeft = varlong();
-        nextByte(); // attributes, which are unused
+        nextByte(); // skip the record's attributes, which the format does not use
         timestamp = baseTimestamp + varlong();
         offsetDelta = (int) varlong();
         return true;
@@ -114,7 +114,10 @@ public final class RecordCursor implements AutoCloseable {
         return hasKey;
     }
 
-    /** Returns bytes that are equal for equal keys only: the key itself, with a digest in place of the rest of a long one. */
+    /**
+     * Returns an identifier of the current key for comparisons. It is the key itself or, for a long key, its first
+     * kilobyte followed by a SHA-256 digest of the rest.
+     */
     public ByteBuffer key() {
         return key;
     }
@@ -124,8 +127,8 @@ public final class RecordCursor implements AutoCloseable {
     }
 
     /**
-     * Writes the current record for a batch with the same base offset. Call either this or {@link #readKey} for a
-     * record.
+     * Writes the current record to the sink with a new timestamp delta, for a rewritten batch with the same base
+     * offset. For each record, call either this or {@link #readKey}.
      */
     public void copyTo(long timestampDelta, Sink sink) {
         int prefixBytes = 1 + ByteUtils.sizeOfVarlong(timestampDelta) + ByteUtils.sizeOfVarint(offsetDelta);
@@ -137,7 +140,7 @@ public final class RecordCursor implements AutoCloseable {
         transfer(bytesLeft, sink);
     }
 
-    /** Receives bytes that are valid during the call only. */
+    /** Receives the bytes of a copied record. The array is valid only during the call. */
     @FunctionalInterface
     public interface Sink {
         void write(byte[] bytes, int from, int length);

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log.append;
 
-/** Sees the first bytes of each field while a {@link RecordReader} passes over a batch, so that the batch is decompressed only once. */
+/**
+ * A callback that sees the first bytes of each record's key, value and headers while {@link RecordReader} validates a
+ * batch. So a further check needs no second decompression.
+ */
 public interface RecordInspector {
 
     /** The number of leading bytes of a field that an inspector can see; fewer if the field is shorter. */
@@ -29,6 +32,8 @@ public interface RecordInspector {
     void begin();
 
     /**
+     * Called for each key, value, header name and header value of a record.
+     *
      * @param page holds the start of the field at index {@code at}; valid only during this call
      * @param length the length of the whole field, or -1 for null
      */

@@ -66,7 +66,7 @@ public final class RecordReader {
     private int at;
     private int end;
 
-    /** The number of bytes before the current page. */
+    /** The number of decompressed bytes that precede the current content of the read buffer. */
     private long before;
 
     private long maxBytes;
@@ -98,7 +98,7 @@ public final class RecordReader {
         } catch (TooLongException e) {
             return Outcome.TooLong.TOO_LONG;
         } catch (IOException | RuntimeException e) {
-            // Untrusted bytes go through one of four decompressors, and each throws its own exceptions.
+            // Catch all exceptions, because each of the four decompressors throws its own kinds for malformed input.
             return new Outcome.Unreadable("no consumer could read the records of the batch: " + e.getMessage());
         } finally {
             in = InputStream.nullInputStream();
@@ -130,7 +130,7 @@ public final class RecordReader {
             }
             int size = varint();
             long start = position();
-            skip(1); // attributes
+            skip(1); // the record's attributes
             long timestamp = batch.baseTimestamp() + varlong(MAX_VARLONG_BITS);
             consecutive &= varint() == i;
             allHaveKeys &= field(Field.KEY);
@@ -182,7 +182,7 @@ public final class RecordReader {
         return length >= 0;
     }
 
-    /** Ensures that the next {@code count} bytes are contiguous in the page. */
+    /** Refills the read buffer if necessary, so that it holds the next {@code count} bytes contiguously. */
     private void gather(int count) throws IOException {
         if (end - at < count) {
             System.arraycopy(page, at, page, 0, end - at);
@@ -206,7 +206,7 @@ public final class RecordReader {
     }
 
     private long varlong(int maxBits) throws IOException {
-        if (end - at >= 2) { // most numbers are small
+        if (end - at >= 2) { // fast path for varints of one or two bytes, which most are
             long low = page[at];
             long high = page[at + 1];
             if (low >= 0) {

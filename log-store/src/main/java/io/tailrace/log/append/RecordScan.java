@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecordScan {
 
-    /** The most invalid records that one response lists. Kafka lists all of them. */
+    /** The maximum number of invalid records that one produce response lists. Kafka lists all of them. */
     private static final int MAX_RECORD_ERRORS = 1000;
 
     private final AppendTerms terms;

@@ -53,8 +53,8 @@ final class RecordWalk {
             }
             return null;
         } catch (RuntimeException e) {
-            // Each decompressor throws its own exceptions for malformed input. The CRC matched, so a retry would not
-            // help.
+            // Catch all exceptions, because each decompressor throws its own kinds for malformed input. The error is
+            // not retriable: the CRC has matched, so the producer really sent these bytes.
             return Rejected.of(Errors.INVALID_RECORD, "the records of the batch cannot be read: " + e.getMessage());
         }
     }

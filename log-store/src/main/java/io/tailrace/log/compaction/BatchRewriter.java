@@ -18,8 +18,9 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 
 /**
- * Writes a batch again with some of its records. The result equals that of {@code MemoryRecords.filterTo}, which holds all
- * retained records on the heap. This class holds one bit for each record and the compressed result.
+ * Rewrites a batch with only the records that compaction retains. The result is the same as that of
+ * {@code MemoryRecords.filterTo}, but needs less heap: instead of all retained records, this class holds one bit per
+ * record and the compressed output.
  */
 final class BatchRewriter {
 
@@ -34,7 +35,7 @@ final class BatchRewriter {
         this.batch = batch;
     }
 
-    /** Retains the record at {@code index}, which is above all earlier ones. */
+    /** Marks the record at {@code index} as retained. Indexes must increase from call to call. */
     void add(int index, long timestamp) {
         if (retained.isEmpty()) {
             firstTimestamp = effective(timestamp);
@@ -52,10 +53,11 @@ final class BatchRewriter {
     }
 
     /**
-     * Returns the batch with the retained records; the original bytes if nothing changes.
+     * Returns the batch with only the retained records, or the original bytes if nothing changes.
      *
-     * @param horizonMs the delete horizon, or {@link #NO_HORIZON}
-     * @throws RecordTooLargeException if the records compress so much worse than before that they do not fit into memory
+     * @param horizonMs the time after which its tombstones may be removed, or {@link #NO_HORIZON}
+     * @throws RecordTooLargeException if the records compress so much worse than before that they do not fit into
+     *     memory
      */
     ByteBuffer write(RecordCursor cursor, long horizonMs) {
         boolean hasHorizon = horizonMs != NO_HORIZON;

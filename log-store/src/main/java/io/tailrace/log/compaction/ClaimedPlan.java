@@ -2,8 +2,8 @@
 package io.tailrace.log.compaction;
 
 /**
- * A compaction plan and the claim on its log.
+ * The plan for a compaction pass, with the token that shows whether the log has changed since.
  *
- * @param claim must be passed to the log with every result
+ * @param claim must be passed to the log with every result of the pass
  */
 public record ClaimedPlan(CompactionPlan plan, CleaningClaim claim) {}

@@ -26,6 +26,8 @@ public record CleanableLog(
         Map<Long, LastBatch> lastBatches) {
 
     /**
+     * The offsets that limit a compaction pass.
+     *
      * @param logStartOffset records below it await deletion
      * @param firstDirtyOffset the exclusive end of the last pass, or 0 if there was none
      * @param activeBaseOffset the base offset of the active segment

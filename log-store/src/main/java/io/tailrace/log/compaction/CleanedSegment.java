@@ -12,8 +12,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * Writes a cleaned segment: the batches as they arrive, and the indexes at the end. All file names end in
- * {@code .cleaned}, so readers ignore them and recovery deletes them. The indexes have the usual layout.
+ * Writes the output segment of a compaction pass: the batches as they arrive, and the indexes at the end. All file
+ * names end in {@code .cleaned}, so readers ignore them and recovery deletes them. The indexes have the usual layout.
  */
 final class CleanedSegment {
 
@@ -98,7 +98,10 @@ final class CleanedSegment {
         return sizeBytes;
     }
 
-    /** Completes and syncs all files; their names are made durable by the swap. */
+    /**
+     * Writes the indexes and syncs all files. The directory is not synced here; {@link SegmentSwap} does that when it
+     * renames them.
+     */
     void seal() {
         indexTime();
         log.sync();

@@ -4,11 +4,13 @@ package io.tailrace.log.compaction;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A compaction pass's claim on its log. It locks nothing; it only shows whether the pass's view of the log is still valid. The
- * log voids it when it is truncated, deleted, reopened or claimed again. The worker checks it between steps, and the log accepts
- * no result under a void claim. Retention continues meanwhile: it removes whole segments, which the log notices by itself.
+ * A token that tells a compaction pass whether its view of the log is still valid. It locks nothing.
  *
- * <p>Safe from any thread.
+ * <p>The log revokes the claim when it is truncated, deleted, reopened or claimed again. The cleaner checks it between
+ * steps, and the log accepts no result under a revoked claim. Retention does not revoke it, because the log notices
+ * removed segments when the result is swapped in.
+ *
+ * <p>Thread-safe.
  */
 public final class CleaningClaim {
 

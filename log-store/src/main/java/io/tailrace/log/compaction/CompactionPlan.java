@@ -20,7 +20,10 @@ public record CompactionPlan(
         return total == 0 ? 0 : (double) dirtyBytes / total;
     }
 
-    /** Returns true if the topic's settings require this pass now. */
+    /**
+     * Returns true if the topic's settings require this compaction pass now: the log is dirty enough, or a record is
+     * overdue.
+     */
     public boolean isDue() {
         return dirtyBytes > 0
                 && (overdue || dirtyRatio() > log.config().compaction().minDirtyRatio());

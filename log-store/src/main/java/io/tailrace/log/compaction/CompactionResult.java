@@ -31,8 +31,8 @@ public record CompactionResult(List<Replacement> replacements, long cleanedTo, l
         }
 
         /**
-         * Returns true if the log still has all replaced segments, in sequence. Retention may have deleted some
-         * meanwhile, and the cleaned segment must not restore their records.
+         * Returns true if the log still has all the segments that this one replaces. If retention has deleted some
+         * meanwhile, swapping in the cleaned segment would bring their records back.
          *
          * @param sealed the base offsets of the log's sealed segments, ascending
          */

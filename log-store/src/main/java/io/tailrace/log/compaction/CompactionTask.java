@@ -6,7 +6,8 @@ import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One pass over one log, in steps of bounded work, so that its worker can pace it, serve other logs and stop it.
+ * One compaction pass over one log, in steps of bounded work, so that its worker can pace it, serve other logs and stop
+ * it.
  *
  * <p>The pass has two halves. {@link NewestSearch} reads the dirty part and finds out where each key was written last.
  * {@link SegmentRewriting} then reads all segments up to there and writes what is still needed into {@code .cleaned}
@@ -32,8 +33,8 @@ public final class CompactionTask implements AutoCloseable {
     private @Nullable CompactionResult result;
 
     /**
-     * @param map used exclusively by the task until it is closed; its content is overwritten
-     * @param nowMs the current time, for delete horizons
+     * @param map the map from keys to offsets; the task overwrites it, and uses it exclusively until it is closed
+     * @param nowMs the current time, which decides when tombstones expire
      */
     public CompactionTask(CompactionPlan plan, Disk disk, OffsetMap map, long nowMs) {
         this.plan = plan;
@@ -43,7 +44,7 @@ public final class CompactionTask implements AutoCloseable {
     }
 
     /**
-     * Processes about {@code maxBytes}, rounded up to a chunk.
+     * Runs the next step of the compaction pass, which reads about {@code maxBytes}.
      *
      * @return true if the pass is done and {@link #result} is available
      */
@@ -70,7 +71,10 @@ public final class CompactionTask implements AutoCloseable {
         return plan;
     }
 
-    /** Returns the segments to swap in. The caller now owns their files, and {@link #close} keeps them. */
+    /**
+     * Returns the compacted segments of the finished pass. The caller now owns their files, so {@link #close} no longer
+     * deletes them.
+     */
     public CompactionResult result() {
         CompactionResult done = result;
         if (done == null) {

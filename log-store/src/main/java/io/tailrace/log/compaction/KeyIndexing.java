@@ -10,8 +10,8 @@ import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Indexes the keys of a log up to the end of the pass, or until the index is full. It skips aborted records, because
- * they must not replace an older committed value.
+ * Reads the keys of a log into an index for compaction, up to the end of the pass or until the index is full. It skips
+ * aborted records, because they must not replace an older committed value.
  */
 final class KeyIndexing {
 
@@ -26,7 +26,10 @@ final class KeyIndexing {
     private @Nullable SourceReader source;
     private boolean isCutShort;
 
-    /** The ordinal of the next batch's first record, counted from the first segment that is read. */
+    /**
+     * The number of records that were read before the next batch, counted from the first segment. It is the ordinal of
+     * that batch's first record.
+     */
     private long number;
 
     /** @param fromOffset the first offset to index */
@@ -64,7 +67,8 @@ final class KeyIndexing {
             }
             ByteBuffer chunk = reader.next();
             if (!chunk.hasRemaining()) {
-                // Offsets that compaction left empty at the segment's end are covered too.
+                // Mark the segment as indexed up to its end offset, even if an earlier compaction has removed its last
+                // records.
                 notes.coverTo(segment.endOffset());
                 close();
                 pending.removeFirst();

@@ -3,13 +3,13 @@ package io.tailrace.log.compaction;
 
 import java.nio.ByteBuffer;
 
-/** Receives the keys that {@link KeyIndexing} reads. */
+/** An index of record keys for compaction, which {@link KeyIndexing} fills. */
 interface KeyNotes {
 
     /**
      * Adds a record's key. Offsets and ordinals must increase from call to call.
      *
-     * @param number the record's ordinal, as in {@link NewestRecords#isNewest}
+     * @param number the record's ordinal, which counts the records that are still in the log
      * @return false if the index is full
      */
     boolean note(ByteBuffer key, long offset, long number);

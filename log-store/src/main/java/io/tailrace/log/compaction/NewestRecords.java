@@ -9,6 +9,10 @@ interface NewestRecords {
     /** Returns the exclusive end of the indexed range. Records from this offset on must be retained. */
     long endOffset();
 
-    /** @param number the record's ordinal among the records that are still in the log */
+    /**
+     * Returns true if no later record in the indexed range has this key.
+     *
+     * @param number the record's ordinal among the records that are still in the log
+     */
     boolean isNewest(ByteBuffer key, long offset, long number);
 }

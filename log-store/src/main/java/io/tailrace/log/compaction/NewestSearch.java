@@ -9,9 +9,10 @@ import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first half of a pass: finds the newest record of each key. The offset map is enough for most logs. If it fills
- * up, the keys are spilled to a file ({@link SpilledKeys}), so that one pass still covers the log. If the disk has no
- * space for that, the pass ends where the map filled up, and the next pass continues there.
+ * The first half of a compaction pass, which finds the newest record of each key. For most logs, the keys fit into the
+ * in-memory {@link OffsetMap}. If it fills up, the keys are spilled to a file ({@link SpilledKeys}), so that one pass
+ * still covers the log. If the disk has no space for that, the pass ends where the map filled up, and the next pass
+ * continues there.
  */
 final class NewestSearch implements AutoCloseable {
 
@@ -55,7 +56,9 @@ final class NewestSearch implements AutoCloseable {
             } else if (!isIndexed) {
                 isIndexed = indexing.step(maxBytes);
                 if (isIndexed && notes.endOffset() <= plan.firstDirtyOffset()) {
-                    goBackToMap(); // the already compacted part alone has too many keys to spill
+                    // Spilling makes no progress, because its record limit is reached within the already compacted
+                    // part. Use the in-memory map instead.
+                    goBackToMap();
                 }
             } else if (notes.step(maxBytes)) {
                 close();

@@ -25,7 +25,10 @@ public final class OffsetMap implements KeyNotes, NewestRecords {
     private static final int LONGS = 3;
     private static final int DIGEST_BYTES = 32;
 
-    /** Three longs per slot: two for the hash, and the offset plus 1. A third long of 0 marks a free slot. */
+    /**
+     * The hash table, with three longs per slot: two for the key's hash, and one for the offset plus 1. A 0 in the
+     * third marks a free slot.
+     */
     private final LongBuffer slots;
 
     private final int slotCount;
@@ -57,7 +60,7 @@ public final class OffsetMap implements KeyNotes, NewestRecords {
         }
     }
 
-    /** Removes all keys, and starts a new range at {@code startOffset}. */
+    /** Removes all keys, to begin indexing at {@code startOffset}. */
     public void clear(long startOffset) {
         for (int at = 2; at < slots.capacity(); at += LONGS) {
             slots.put(at, 0);
@@ -110,7 +113,7 @@ public final class OffsetMap implements KeyNotes, NewestRecords {
         return offset >= get(key);
     }
 
-    /** Computes {@link #firstHash} and {@link #secondHash}. */
+    /** Hashes the key. {@link #firstHash} and {@link #secondHash} then return the two halves of the result. */
     void hash(ByteBuffer key) {
         int savedPosition = key.position();
         digest.update(key);
@@ -122,7 +125,7 @@ public final class OffsetMap implements KeyNotes, NewestRecords {
         }
     }
 
-    /** Returns the first 8 bytes of the last {@linkplain #hash hash}. */
+    /** Returns the first 8 bytes of the hash that {@link #hash} computed last. */
     long firstHash() {
         return hashView.getLong(0);
     }

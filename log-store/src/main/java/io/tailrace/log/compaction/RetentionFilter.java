@@ -9,7 +9,7 @@ import java.util.Set;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
 
 /**
- * Decides which records of each batch stay. {@link BatchRewriter} writes the result.
+ * Decides which records of each batch survive compaction. {@link BatchRewriter} writes the result.
  *
  * <ul>
  *   <li>A record stays if it is the newest of its key, or lies above the indexed range.
@@ -17,7 +17,7 @@ import org.apache.kafka.common.utils.internals.BufferSupplier;
  *       horizon, which never moves (KIP-534).
  *   <li>Aborted data is removed. Markers are removed when {@link TransactionTrail} allows it, after their horizon.
  *   <li>The last batch of each producer stays as a header without records, and so does the last batch of each cleaned
- *       segment: so that the segment ends where the next one begins, as recovery expects of a segment that is not torn.
+ *       segment. The segment thus still ends where the next one begins; otherwise recovery would take it for torn.
  * </ul>
  */
 final class RetentionFilter {
@@ -32,7 +32,7 @@ final class RetentionFilter {
     private final long nowMs;
     private final long newHorizonMs;
 
-    /** The number of the next batch's first record, as in {@link NewestRecords#isNewest}. */
+    /** The number of records in the batches filtered so far, which is the ordinal of the next batch's first record. */
     private long nextNumber;
 
     /** @param segmentEnds the end offsets (exclusive) of the segments that this pass writes */
@@ -52,7 +52,10 @@ final class RetentionFilter {
         this.newHorizonMs = nowMs + plan.log().config().compaction().deleteRetentionMs();
     }
 
-    /** Filters the next batch. Returns the batch itself, a rewritten batch, its header, or no bytes. */
+    /**
+     * Applies compaction to the next batch. Returns the unchanged batch, a batch with fewer records, just its header,
+     * or no bytes at all.
+     */
     ByteBuffer retain(RecordBatchView batch) {
         long firstNumber = nextNumber;
         nextNumber += batch.recordCount();
@@ -86,7 +89,7 @@ final class RetentionFilter {
         if (record.offset() >= newest.endOffset()) {
             return true;
         }
-        // Records without a key predate the topic's compaction policy, and are dropped.
+        // Drop records without a key. They can only date from before the topic became compacted.
         return record.hasKey()
                 && (record.hasValue() || !horizonPassed)
                 && newest.isNewest(record.key(), record.offset(), number);

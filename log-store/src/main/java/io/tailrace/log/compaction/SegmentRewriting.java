@@ -15,8 +15,8 @@ import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The second half of a pass: rewrites the scanned segments without their obsolete records. Small neighbours are merged, as long
- * as the records and the span of offsets fit a segment (KAFKA-6264).
+ * The second half of a compaction pass, which rewrites the segments without their obsolete records. Small adjacent
+ * segments are merged, as long as their bytes and their range of offsets fit into one segment (KAFKA-6264).
  */
 final class SegmentRewriting {
 

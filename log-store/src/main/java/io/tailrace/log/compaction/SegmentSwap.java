@@ -41,7 +41,10 @@ public final class SegmentSwap {
         return name.endsWith(SegmentFiles.CLEANED) || name.endsWith(SegmentFiles.SWAP);
     }
 
-    /** Returns true if the cleaned segment exists. Reopening the log removes it. */
+    /**
+     * Returns true if the {@code .cleaned} file of the replacement still exists. It does not if the log was reopened
+     * meanwhile, which deletes such files.
+     */
     public static boolean isReady(Disk disk, Path directory, Replacement replacement) {
         return disk.exists(directory.resolve(
                 SegmentFiles.name(replacement.baseOffset(), SegmentFiles.LOG + SegmentFiles.CLEANED)));
@@ -125,9 +128,11 @@ public final class SegmentSwap {
     }
 
     /**
-     * Returns the segments that start within the cleaned one. A replaced segment that lost all its records may start at
-     * the cleaned segment's end, and survive. That is harmless: its values are superseded, and the next pass removes
-     * it.
+     * Returns the base offsets of the old segments that a cleaned segment replaces, which are those that start within
+     * its offset range.
+     *
+     * <p>This can miss a last old segment whose records were all removed, because that starts exactly at the cleaned
+     * segment's end. That is harmless: its values are superseded, and the next pass removes it.
      */
     private static List<Long> covered(Disk disk, Path directory, long baseOffset, long endOffset) {
         return disk.list(directory).stream()

@@ -14,8 +14,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * Reads one sealed segment in chunks of whole batches. It has its own descriptor, because the shard may delete or replace the
- * file meanwhile. It checks every CRC, because a rewritten batch gets a new one that would hide any damage.
+ * Reads one sealed segment for compaction, in chunks of whole batches. It opens its own file descriptor, because the
+ * shard may delete or replace the file meanwhile. It checks every CRC, because a rewritten batch gets a new CRC, which
+ * would hide any damage.
  */
 final class SourceReader implements AutoCloseable {
 

@@ -12,8 +12,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Indexes more keys than an {@link OffsetMap} holds. The key hashes are written to a file, in {@link #PARTS} hash
- * partitions. Each part then goes through the map, and only one bit per record stays in memory.
+ * A key index for compaction that can hold more keys than an {@link OffsetMap}. The key hashes are written to a file,
+ * in {@link #PARTS} hash partitions. Each part is then deduplicated in the map, and only one bit per record stays in
+ * memory.
  *
  * <p>So a pass reads a log of any size twice. With the map alone, it would read the whole log each time that the map
  * fills.
@@ -22,9 +23,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class SpilledKeys implements KeyNotes, NewestRecords, AutoCloseable {
 
-    private static final String NAME = "compaction-keys.tmp"; // recovery deletes .tmp files
+    private static final String NAME = "compaction-keys.tmp"; // after a crash, recovery deletes all *.tmp files
 
-    /** The number of parts, a power of two. The highest bits of a hash select the part. */
+    /**
+     * The number of hash partitions in the spill file, a power of two. The highest bits of a key's hash select its
+     * partition.
+     */
     private static final int PARTS = 64;
 
     private static final int PART_SHIFT = Long.SIZE - Integer.numberOfTrailingZeros(PARTS);
@@ -32,10 +36,10 @@ final class SpilledKeys implements KeyNotes, NewestRecords, AutoCloseable {
     /** The size of an entry: two longs of the key's hash, and the record's ordinal. */
     private static final int NOTE_BYTES = 3 * Long.BYTES;
 
-    /** The size of each read and write. */
+    /** The number of bytes in each read and write of the spill file. */
     private static final int CHUNK_BYTES = 2048 * NOTE_BYTES;
 
-    /** A range of the file with entries of one part. */
+    /** A byte range of the spill file, whose entries all belong to one hash partition. */
     private record Chunk(long position, int bytes) {}
 
     private static final class Part {
@@ -62,14 +66,17 @@ final class SpilledKeys implements KeyNotes, NewestRecords, AutoCloseable {
     private boolean isMarking;
 
     /**
-     * A part that overflows the map is split by hash into this many shares, a power of two, which are processed one by
-     * one.
+     * The number of shares into which the current hash partition is split, because its keys do not fit into the map at
+     * once. It is a power of two, and the shares are processed one by one.
      */
     private int shares = 1;
 
     private int share;
 
-    /** @param map used exclusively until this is closed; its size also limits the size of the bit set */
+    /**
+     * @param map used exclusively until this object is closed; the bit set of superseded records may take as much
+     *     memory as this map
+     */
     SpilledKeys(Disk disk, Path directory, OffsetMap map) {
         this.disk = disk;
         this.map = map;
@@ -141,7 +148,8 @@ final class SpilledKeys implements KeyNotes, NewestRecords, AutoCloseable {
     }
 
     /**
-     * Starts the next scan. Each share is read twice: to find the newest record of each key, and to mark the others.
+     * Moves on to the next scan of the spill file. Each share of the keys is scanned twice: first to find the newest
+     * record of each key, then to mark the other records as superseded.
      */
     private void nextScan() {
         nextChunk = 0;
@@ -163,7 +171,9 @@ final class SpilledKeys implements KeyNotes, NewestRecords, AutoCloseable {
         map.clear(0);
     }
 
-    /** Processes one chunk. Returns false if the keys of this share overflow the map. */
+    /**
+     * Processes one chunk of the spill file. Returns false if the current share of the keys does not fit into the map.
+     */
     private boolean scanChunk(Chunk next, LongBuffer bits) {
         file.read(chunk.clear().limit(next.bytes()), next.position());
         chunk.flip();

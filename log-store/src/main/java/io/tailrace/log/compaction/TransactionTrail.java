@@ -16,7 +16,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the transactions of a log from its start, batch by batch, and decides which batches can be removed.
+ * Tracks the transactions of a log during compaction, batch by batch, and decides which of their batches can be
+ * removed.
  *
  * <p>Data of an aborted transaction is removed at once, as no consumer may read it. A marker is removed only when no
  * batch of its transaction is left. Without an abort marker, left-over data would look committed; without a commit
@@ -43,7 +44,7 @@ final class TransactionTrail {
 
     /**
      * @param aborted the aborted transactions of the whole range
-     * @param kept receives each aborted transaction that still has data or had some removed just now
+     * @param kept receives each aborted transaction whose marker is retained, because this pass has still seen its data
      */
     TransactionTrail(List<AbortedTransaction> aborted, Consumer<AbortedTransaction> kept) {
         var sorted = new ArrayList<>(aborted);
@@ -52,7 +53,7 @@ final class TransactionTrail {
         this.kept = kept;
     }
 
-    /** Processes the next batch. Returns true if its transaction allows it to be removed. */
+    /** Processes the next batch. Returns true if it is aborted data, or a marker whose transaction has no data left. */
     boolean canDiscard(RecordBatchView batch) {
         meetUpTo(batch.lastOffset());
         return batch.isControl() ? canDiscardMarker(batch) : isAborted(batch);

@@ -15,13 +15,13 @@ public interface Disk {
 
     /** The access mode of {@link #open}, and its behaviour for missing and existing files. */
     enum OpenMode {
-        /** The file must exist; writes are refused. */
+        /** Opens an existing file for reading only. */
         READ,
-        /** Read and write; the file must exist. */
+        /** Opens an existing file for reading and writing. */
         WRITE,
-        /** Read and write; created empty when missing. */
+        /** Opens a file for reading and writing, and creates it if it is missing. */
         CREATE,
-        /** Read and write; created when missing, and emptied otherwise. */
+        /** Opens an empty file for reading and writing. It creates a missing file, and truncates an existing one. */
         TRUNCATE
     }
 
@@ -30,19 +30,24 @@ public interface Disk {
     /** Creates the directory and its missing parents; nothing happens if it exists. */
     void createDirectories(Path directory);
 
-    /** Replaces {@code target} atomically if it exists. Works on files and, with a missing target, on directories. */
+    /**
+     * Renames a file or directory atomically. An existing target file is replaced; a target directory must not exist.
+     */
     void rename(Path source, Path target);
 
-    /** Makes creations, renames and deletions inside the directory durable. Blocking; any thread. */
+    /** Makes the creations, renames and deletions in the directory durable. It blocks, and any thread may call it. */
     void syncDirectory(Path directory);
 
     /** Returns the sorted names of the directory's entries, or an empty list if it is missing. */
     List<String> list(Path directory);
 
-    /** Deletes a file or an empty directory; false if it was not there. */
+    /** Deletes a file or an empty directory. Returns false if it did not exist. */
     boolean delete(Path path);
 
-    /** Returns the size of one step when a large file is deleted gradually: what the device can free in about 2 ms. */
+    /**
+     * Returns by how many bytes a large file is truncated in each step of a gradual deletion. The device can free that
+     * much in about 2 ms.
+     */
     default int pieceBytes() {
         return 4 << 20;
     }

@@ -5,7 +5,10 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.util.Optional;
 
-/** An open file. Positions and lengths in bytes. Reads and {@link #sync} may come from any thread, the rest from one. */
+/**
+ * An open file. Positions and lengths are in bytes. Any thread may read it or call {@link #sync}, but only one thread
+ * may change it.
+ */
 public interface DiskFile extends AutoCloseable {
 
     /** Returns the file's length, including unsynced writes. */
@@ -23,13 +26,22 @@ public interface DiskFile extends AutoCloseable {
         write(new ByteBuffer[] {buffer}, 1, position);
     }
 
-    /** Fills {@code target} from {@code position} as far as the file goes; returns the bytes read, 0 at or past the end. */
+    /**
+     * Reads from {@code position} until {@code target} is full or the file ends. Returns the number of bytes read,
+     * which is 0 at or past the end.
+     */
     int read(ByteBuffer target, long position);
 
-    /** Brings a range into the page cache, so that a later read does not wait for the device. Blocking; any thread. */
+    /**
+     * Loads a range into the page cache, so that a later read does not wait for the device. It blocks, and any thread
+     * may call it.
+     */
     default void load(long position, long bytes) {}
 
-    /** Makes the bytes and the length durable (fdatasync). Blocking; any thread. Never to be retried after a failure. */
+    /**
+     * Makes the file's content and length durable (fdatasync). It blocks, and any thread may call it. A failed sync
+     * must never be retried, because the kernel may have dropped the unwritten pages.
+     */
     void sync();
 
     /** Truncates the file to {@code size} bytes; nothing happens if it is shorter. */

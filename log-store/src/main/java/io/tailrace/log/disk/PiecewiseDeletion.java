@@ -10,15 +10,15 @@ import java.util.function.BooleanSupplier;
 /**
  * Deletes large files in pieces, so that syncs of other files do not wait for long.
  *
- * <p>A device needs about 400 ms to free a gigabyte, and a sync in that time waits for all of it. So a large file is truncated
- * step by step. Each step is followed by a pause of the same length.
+ * <p>A device needs about 400 ms to free a gigabyte, and a sync in that time waits for all of it. So a large file is
+ * truncated step by step. Each step is followed by a pause of the same length.
  *
- * <p>Truncating would affect readers of the file, but deleting does not. So a {@linkplain Disk#isShared shared} file is deleted
- * whole.
+ * <p>A file that is {@linkplain Disk#isShared still open or has a hard link} is simply unlinked, because truncating it
+ * would affect its other users.
  */
 public final class PiecewiseDeletion {
 
-    /** Files with this suffix are deleted when their log is opened. */
+    /** The suffix of a file while it is being truncated. After a crash, opening the log deletes such files. */
     private static final String TEMPORARY_SUFFIX = ".tmp";
 
     private final Disk disk;
@@ -28,7 +28,8 @@ public final class PiecewiseDeletion {
     }
 
     /**
-     * Deletes files and empty directories that will not be opened again, in this order. Blocking; any thread.
+     * Deletes the files and empty directories in the given order. Nothing may open them again. It blocks, and any
+     * thread may call it.
      *
      * @param keepGoing polled before each piece; false stops the deletion, which may leave one file truncated
      */
@@ -53,8 +54,8 @@ public final class PiecewiseDeletion {
         if (disk.isShared(aside)) {
             return aside;
         }
-        // Make this rename and that of the directory durable first. Otherwise a power cut could restore a log with a
-        // truncated file.
+        // Before truncating, make this rename durable, and also a preceding rename of the log's directory. Otherwise a
+        // power cut could bring back a log with a truncated segment.
         Path directory = Objects.requireNonNull(path.getParent());
         disk.syncDirectory(directory);
         disk.syncDirectory(Objects.requireNonNull(directory.getParent()));

@@ -31,7 +31,9 @@ public final class RealDisk implements Disk {
 
     private static final long COPY_ON_WRITE_RESERVE = 64 << 20;
 
-    /** The English texts of Linux, macOS and Windows for a full disk or quota. */
+    /**
+     * Parts of the English error messages with which Linux, macOS and Windows report a full disk or an exceeded quota.
+     */
     private static final List<String> NO_SPACE =
             List.of("no space left", "quota exceeded", "not enough space on the disk", "disk quota");
 
@@ -41,7 +43,7 @@ public final class RealDisk implements Disk {
     /** A disk with less free space counts as full. */
     private static final long FULL_BYTES = 1 << 20;
 
-    /** A link for each file that this process has open. Linux only. */
+    /** The directory in which Linux has a symbolic link for each file that this process has open. */
     private static final Path OPEN_FILES = Path.of("/proc/self/fd");
 
     private final ObjLongConsumer<Path> space;
@@ -50,7 +52,10 @@ public final class RealDisk implements Disk {
         this((directory, freeBytes) -> {});
     }
 
-    /** @param space receives the free bytes of a directory at each query; from any thread */
+    /**
+     * @param space is called with a directory and its free bytes each time that these are queried, on the querying
+     *     thread
+     */
     public RealDisk(ObjLongConsumer<Path> space) {
         this.space = space;
     }
@@ -101,7 +106,10 @@ public final class RealDisk implements Disk {
         }
     }
 
-    /** Does nothing on Windows, which cannot open directories and journals their entries itself. */
+    /**
+     * Syncs the directory. On Windows it does nothing: directories cannot be opened there, and NTFS journals their
+     * entries itself.
+     */
     @Override
     public void syncDirectory(Path directory) {
         if (File.separatorChar == '\\') {
@@ -111,7 +119,8 @@ public final class RealDisk implements Disk {
             channel.force(true);
         } catch (IOException e) {
             StorageException failure = failure("sync directory", directory, e);
-            throw failure.kind() == Kind.NO_SPACE // callers retry NO_SPACE, but a failed sync must never be retried
+            // report it as IO, because callers retry NO_SPACE, and a failed sync must never be retried
+            throw failure.kind() == Kind.NO_SPACE
                     ? new StorageException(Kind.IO, String.valueOf(failure.getMessage()), e)
                     : failure;
         }
@@ -199,7 +208,8 @@ public final class RealDisk implements Disk {
 
     @Override
     public long usableBytes(Path directory) {
-        long freeBytes = directory.toFile().getUsableSpace(); // one statvfs; a FileStore would read the mount table
+        // this takes one statvfs call, whereas a FileStore would also read the mount table
+        long freeBytes = directory.toFile().getUsableSpace();
         space.accept(directory, freeBytes);
         return freeBytes;
     }
@@ -213,7 +223,9 @@ public final class RealDisk implements Disk {
         }
     }
 
-    /** Translates the failure of an operation that needs no disk space. */
+    /**
+     * Converts the IOException of an operation that needs no disk space, such as a read, to a {@link StorageException}.
+     */
     static StorageException failure(String what, Path path, IOException cause) {
         Kind kind =
                 cause instanceof NoSuchFileException ? Kind.NOT_FOUND : reportsNoSpace(cause) ? Kind.NO_SPACE : Kind.IO;
@@ -221,8 +233,8 @@ public final class RealDisk implements Disk {
     }
 
     /**
-     * Translates the failure of an operation that needs disk space. It also checks the free space, because the system's
-     * message may not be recognized, as with localized quota errors.
+     * Converts the IOException of an operation that needs disk space to a {@link StorageException}. It also checks the
+     * free space, because the message alone does not always reveal a full disk, as with localized quota errors.
      */
     static StorageException failureToGrow(String what, Path path, IOException cause) {
         StorageException failure = failure(what, path, cause);
@@ -233,7 +245,7 @@ public final class RealDisk implements Disk {
 
     /**
      * Returns true if the exception reports a full disk. The JDK exposes only the system's message, which may be
-     * localized. So the message is also compared with that of {@code /dev/full}.
+     * localized. So it is also compared with the message that a write to {@code /dev/full} produces on this machine.
      */
     private static boolean reportsNoSpace(IOException cause) {
         String text = String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT);
@@ -251,7 +263,10 @@ public final class RealDisk implements Disk {
         return NO_SPACE.getFirst();
     }
 
-    /** Returns true if the file system is full. One that cannot be queried counts as failed instead. */
+    /**
+     * Returns true if the path's file system is full. Returns false if it cannot be queried, so that the caller reports
+     * a device failure.
+     */
     private static boolean hasNoSpace(Path path) {
         Path there = path.toAbsolutePath();
         while (there.getParent() != null && !Files.exists(there)) {

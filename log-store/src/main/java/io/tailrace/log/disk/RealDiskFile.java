@@ -50,7 +50,7 @@ final class RealDiskFile implements DiskFile {
             if (writePosition != position) {
                 channel.position(position);
             }
-            writePosition = -1; // unknown until all is written
+            writePosition = -1; // if the write fails halfway, the channel's position is unknown
             int first = 0;
             long at = position;
             while (first < count) {
@@ -82,7 +82,10 @@ final class RealDiskFile implements DiskFile {
         }
     }
 
-    /** Sends the range to the null device, which copies nothing (KAFKA-7504). Other systems read it. */
+    /**
+     * Loads the range into the page cache by transferring it to {@code /dev/null}, which copies no data (KAFKA-7504).
+     * On systems without that device, the bytes are read and discarded.
+     */
     @Override
     public void load(long position, long bytes) {
         WritableByteChannel sink = NullDevice.CHANNEL;
@@ -112,7 +115,7 @@ final class RealDiskFile implements DiskFile {
     public void truncate(long size) {
         try {
             channel.truncate(size);
-            writePosition = -1; // the JDK moves a position that lies past the new end
+            writePosition = -1; // forget the channel's position, which the truncation may have moved
         } catch (IOException e) {
             throw RealDisk.failure("truncate", path, e);
         }

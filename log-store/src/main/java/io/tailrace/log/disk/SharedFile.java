@@ -6,8 +6,8 @@ import java.lang.invoke.VarHandle;
 
 /**
  * An open file with a reference count; the last {@link #release} closes it. The shard's cache of open files, each
- * {@code FileSlice} of a read and each sync ticket hold one reference. So the cache may drop a file, and the log may delete it,
- * while a socket still sends from it.
+ * {@code LogSlice} of a read and each sync ticket hold one reference. So the cache may drop a file, and the log may
+ * delete it, while a socket still sends from it.
  *
  * <p>{@link #retain} and {@link #release} may be called from any thread.
  */
@@ -25,7 +25,7 @@ public final class SharedFile {
 
     private final DiskFile file;
 
-    @SuppressWarnings("FieldMayBeFinal") // changed through REFERENCES
+    @SuppressWarnings("FieldMayBeFinal") // it is updated through the VarHandle REFERENCES
     private volatile int references = 1;
 
     /** Takes ownership of {@code file}; the caller holds the first reference. */

@@ -4,9 +4,9 @@ package io.tailrace.log.disk;
 import java.nio.ByteBuffer;
 
 /**
- * A large file that is synced in small pieces while it is written. Flushing a gigabyte at once takes a device seconds,
- * and a producer's sync would wait for that. Temporary files need this too, because the kernel writes them back after
- * half a minute. One thread uses it.
+ * A large file that is synced after each megabyte while it is written. Flushing a gigabyte at once takes a device
+ * seconds, and the syncs for producers would wait for that. Even temporary files need this, because the kernel writes
+ * them back after half a minute. Not thread-safe.
  */
 public final class SteadyFile implements AutoCloseable {
 
@@ -21,7 +21,10 @@ public final class SteadyFile implements AutoCloseable {
         this.file = file;
     }
 
-    /** Like {@link DiskFile#write(ByteBuffer, long)}; may sync. */
+    /**
+     * Writes like {@link DiskFile#write(ByteBuffer, long)}, and syncs the file if enough unsynced bytes have
+     * accumulated.
+     */
     public void write(ByteBuffer bytes, long position) {
         unsyncedBytes += bytes.remaining();
         file.write(bytes, position);

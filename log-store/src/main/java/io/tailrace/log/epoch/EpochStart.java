@@ -2,7 +2,7 @@
 package io.tailrace.log.epoch;
 
 /**
- * An epoch and the offset of the first record it may write.
+ * A leader epoch, and the offset at which its records begin.
  *
  * @param epoch at least 0
  * @param startOffset at least 0

@@ -41,7 +41,7 @@ public final class LeaderEpochs {
 
     public LeaderEpochs() {}
 
-    /** @param entries in rising order; each goes through {@link #assign} */
+    /** Creates a history from entries in ascending order. */
     public LeaderEpochs(Collection<EpochStart> entries) {
         entries.forEach(entry -> assign(entry.epoch(), entry.startOffset()));
     }
@@ -58,7 +58,8 @@ public final class LeaderEpochs {
             return false;
         }
         var entry = new EpochStart(epoch, startOffset);
-        // Epochs never decrease along a log, so later epochs cannot have records before this offset.
+        // A new entry replaces all entries with a higher epoch. Epochs never decrease along a log, so those cannot have
+        // any records.
         int kept = countUpTo(epoch);
         if (kept > 0 && epochs[kept - 1] == epoch && starts[kept - 1] <= startOffset) {
             keep(0, kept);
@@ -89,7 +90,10 @@ public final class LeaderEpochs {
         return isEmpty() ? EpochEnd.UNDEFINED_EPOCH : epochs[epochs.length - 1];
     }
 
-    /** Returns the largest known epoch below {@code epoch}, or -1. A follower queries it next (KIP-279). */
+    /**
+     * Returns the largest known epoch below {@code epoch}, or -1. A follower that looks for the point of divergence
+     * asks its leader about that epoch next (KIP-279).
+     */
     public int previousEpoch(int epoch) {
         int below = countUpTo(epoch - 1);
         return below == 0 ? EpochEnd.UNDEFINED_EPOCH : epochs[below - 1];
@@ -185,7 +189,9 @@ public final class LeaderEpochs {
         return entries;
     }
 
-    /** Returns the text of the checkpoint file, to be written durably (new file, sync, rename, sync the directory). */
+    /**
+     * Returns the content of the file {@code leader-epoch-checkpoint}. The caller must write it atomically and durably.
+     */
     public byte[] checkpoint() {
         var text = new StringBuilder()
                 .append(VERSION)

@@ -21,12 +21,12 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shard's journal in one log directory.
+ * The write-ahead journal of one shard in one log directory. It makes small appends to many logs durable with one sync.
  *
- * <p>A batch is acknowledged only after a sync, and a producer with 2,000 partitions would need 2,000 syncs per turn.
- * Syncing a file that has grown also waits for the file system's own journal. So small appends are also written here,
- * with one gathering write into a preallocated file, and one sync makes them all durable. The segments get the same
- * bytes without a sync, and serve all reads.
+ * <p>A batch is acknowledged only after a sync, and a producer with 2,000 partitions would need 2,000 syncs for one
+ * request. Syncing a file that has grown also waits for the file system's own journal. So small appends are also
+ * written here, with one gathering write into a preallocated file, and one sync makes them all durable. The segments
+ * get the same bytes without a sync, and serve all reads.
  *
  * <p>Two files alternate. When one is full, the segments of its logs are synced in the background, and then it can be
  * overwritten. While both are full, appends bypass the journal. The journals of earlier starts count as one more full
@@ -49,12 +49,12 @@ public final class Journal<L> {
      */
     private static final int SYNC_ROUNDS = 8;
 
-    /** The minimum time between two rounds of segment syncs. */
+    /** The minimum time between two rounds of the background segment syncs that run while a journal file fills. */
     private static final long MIN_ROUND_INTERVAL_MS = 250;
 
     /**
-     * A round of segment syncs starts only if the journal has grown by at least 1/512 of a file per log. With less
-     * data, the extra syncs cost more than the round saves.
+     * A background round of segment syncs starts only if the journal has grown by at least 1/512 of a file for each log
+     * that it would sync. With less data per log, the extra syncs are not worth their cost.
      */
     private static final int BYTES_PER_LOG_DIVISOR = 512;
 
@@ -65,7 +65,7 @@ public final class Journal<L> {
         UNPREPARED,
         FREE,
         ACTIVE,
-        /** Full; the segments of its logs are being synced. */
+        /** The file is full. It can be reused once the segments of its logs have been synced. */
         FULL
     }
 
@@ -96,7 +96,10 @@ public final class Journal<L> {
     private final Path directory;
     private final JournalPolicy policy;
     private final Map<L, InheritedLog> inherited = new LinkedHashMap<>();
-    /** The inherited logs that have replayed their entries, and whose segments need a sync. */
+    /**
+     * The logs that have replayed their entries from the journal of an earlier start, and whose segments now need a
+     * sync.
+     */
     private final Set<L> recovered = new LinkedHashSet<>();
 
     private final List<Slot> slots = new ArrayList<>();
@@ -106,14 +109,17 @@ public final class Journal<L> {
     private long nextSequence;
     private @Nullable Slot active;
 
-    /** The active file's position and the time at the last round of segment syncs. */
+    /**
+     * The write position in the active journal file, and the time, when the last background round of segment syncs
+     * began.
+     */
     private int roundStart;
 
     private long roundMs;
     private boolean isWanted;
     private boolean preparing;
-    // Written by the sync thread, and read by the shard thread after the ticket returns. The handoff establishes
-    // happens-before.
+    // True once the journal files exist. It needs no synchronization: the sync thread sets it, and the shard thread
+    // reads it only after that task has been handed back.
     private boolean filled;
 
     public Journal(Disk disk, Path directory, int shard, long firstSequence, JournalPolicy policy) {
@@ -126,7 +132,7 @@ public final class Journal<L> {
         }
     }
 
-    /** The batches that one log appends in this turn. */
+    /** The batches of one log that go into one journal entry. */
     public record Append<L>(
             L log,
             Uuid topicId,
@@ -136,7 +142,7 @@ public final class Journal<L> {
             List<ByteBuffer> batches,
             int bytes) {}
 
-    /** Returns the sequence of the last entry written. */
+    /** Returns the sequence number of the last journal entry that was written. */
     public long lastSequence() {
         return nextSequence - 1;
     }
@@ -146,9 +152,9 @@ public final class Journal<L> {
     }
 
     /**
-     * Returns the task that creates the files. Run it on a sync thread, then call {@link #prepared}. It reuses spare
-     * files or writes zeros, so that later writes change no file metadata and sync quickly. On a full disk the journal
-     * stays off.
+     * Returns the task that creates the journal files. Run it on a sync thread, then call {@link #prepared}. It reuses
+     * spare files or fills new ones with zeros, so that later writes change no file metadata and sync quickly. If the
+     * disk is full, the journal stays disabled.
      */
     public Runnable preparation() {
         List<Path> paths = slots.stream().map(slot -> slot.path).toList();
@@ -205,7 +211,10 @@ public final class Journal<L> {
         }
     }
 
-    /** Returns true if entries of this total size fit now. May switch to the other file. */
+    /**
+     * Returns true if the journal has room for these entries now. If the active file is too full, it switches to the
+     * other file, provided that one is free.
+     */
     public boolean hasRoom(long bytes, int entries) {
         isWanted = true;
         long needed = bytes + (long) entries * JournalEntry.HEADER_BYTES;
@@ -272,7 +281,8 @@ public final class Journal<L> {
         try {
             slot.file.file().write(gather, count, slot.position);
         } catch (StorageException e) {
-            slot.state = State.FULL; // recovery would not read entries after a gap
+            // Stop using this file. The failed write may have left a gap, and recovery reads no entries after one.
+            slot.state = State.FULL;
             active = null;
             throw e;
         } finally {
@@ -291,7 +301,10 @@ public final class Journal<L> {
         }
     }
 
-    /** Returns the files written since the last call. The caller must release them. */
+    /**
+     * Returns the journal files that were written since the last call, and so need a sync. The caller must release
+     * them.
+     */
     public List<SharedFile> drain() {
         List<SharedFile> files = new ArrayList<>(0);
         for (Slot slot : slots) {
@@ -325,16 +338,21 @@ public final class Journal<L> {
         }
     }
 
-    /** Stops tracking a log that cannot replay or sync its old entries. They are kept for the next start. */
+    /**
+     * Stops tracking a log that has failed before it could replay and sync its entries from an earlier start's journal.
+     * Those journal files are then kept for the next start.
+     */
     public void abandon(L log) {
         inherited.remove(log);
         recovered.remove(log);
     }
 
     /**
-     * Returns the logs whose segments should be synced now: those of a full file, and periodically those of the active
-     * file. Syncing a whole file's logs at once would delay appends. A file that fills quickly is still synced at once,
-     * which takes less CPU.
+     * Returns the logs whose segments should be synced now, so that their journal entries can be overwritten. These are
+     * the logs of a full journal file, and from time to time those of the active file.
+     *
+     * <p>The early rounds spread the work, because syncing all logs of a file at once delays appends. A file that fills
+     * quickly gets no early rounds, which takes less CPU.
      */
     public Set<L> awaited(long nowMs) {
         Set<L> awaited = new LinkedHashSet<>(recovered);
@@ -360,14 +378,16 @@ public final class Journal<L> {
         return awaited;
     }
 
-    /** Returns all logs with entries in any file. */
+    /** Returns all logs that have journal entries whose batches are not yet synced in their segments. */
     public Set<L> covered() {
         Set<L> covered = new LinkedHashSet<>(recovered);
         slots.forEach(slot -> covered.addAll(slot.coverage.keySet()));
         return covered;
     }
 
-    /** Ignores the log's entries, because it was deleted or has a truncation note. */
+    /**
+     * Stops keeping journal entries for the log, because it was deleted or because a truncation has invalidated them.
+     */
     public void forget(L log) {
         slots.forEach(slot -> slot.coverage.remove(log));
         release();
@@ -375,7 +395,8 @@ public final class Journal<L> {
     }
 
     /**
-     * Records that the log's segments are synced up to {@code endOffset}, and frees files that are no longer needed.
+     * Records that the log's segments are synced up to {@code endOffset}. Journal files that no log needs any more
+     * become reusable.
      */
     public void synced(L log, long endOffset) {
         InheritedLog inheritedLog = inherited.get(log);
@@ -393,7 +414,7 @@ public final class Journal<L> {
         release();
     }
 
-    /** Frees the full files whose logs are all synced. */
+    /** Marks each full journal file as reusable if the segments of all its logs are synced. */
     private void release() {
         for (Slot slot : slots) {
             if (slot.state == State.FULL && slot.coverage.isEmpty()) {

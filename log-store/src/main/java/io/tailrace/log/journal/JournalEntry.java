@@ -8,7 +8,7 @@ import java.util.zip.CRC32C;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The batches that one turn appended to one partition. They are read lazily, as the segments usually have them.
+ * A journal entry: the batches that one group commit appended to one partition. They are read lazily, as the segments usually have them.
  * Big-endian:
  *
  * <pre>

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The journal files of a log directory. Files of earlier starts are read once after a crash. They are then kept as
- * spares, which saves filling new files with zeros.
+ * The journal files of a log directory. The files of earlier starts are read once after a crash. They are then kept as
+ * spares and reused, which saves filling new files with zeros.
  */
 public final class JournalFiles {
 
@@ -25,7 +25,10 @@ public final class JournalFiles {
     /** The suffix of a file with obsolete content, which can be reused. */
     private static final String SPARE = ".spare";
 
-    /** The suffix of a spare that is being turned into a journal. It is deleted after a crash. */
+    /**
+     * The suffix of a spare file while a shard is preparing it for reuse as a journal. After a crash, such files are
+     * deleted.
+     */
     private static final String CLAIMED = ".claimed";
 
     private static final int CHUNK_BYTES = 1 << 20;
@@ -38,7 +41,10 @@ public final class JournalFiles {
         this.directory = directory;
     }
 
-    /** Returns the name of a journal file, which is unique per start, shard and slot. */
+    /**
+     * Returns the name of a journal file. It is unique for each start of the node, each shard, and each of the shard's
+     * two files.
+     */
     static String name(long firstSequence, int shard, int index) {
         return "shard-" + shard + "." + Long.toHexString(firstSequence) + "." + index + SUFFIX;
     }
@@ -52,8 +58,8 @@ public final class JournalFiles {
     }
 
     /**
-     * Returns all synced entries and possibly some unsynced ones, in write order for each shard. A file may still hold
-     * entries from its previous use, which are already in the segments.
+     * Reads the entries of all journal files, in write order for each shard. The result has every synced entry. It may
+     * also have unsynced ones, and obsolete ones from a file's previous use, whose batches are already in the segments.
      */
     public List<JournalEntry> read() {
         List<List<JournalEntry>> files = new ArrayList<>();
@@ -80,7 +86,9 @@ public final class JournalFiles {
             }
             List<JournalEntry> entries = parse(path, bytes.flip());
             if (!entries.isEmpty()) {
-                file.sync(); // the last entries may be only in the page cache, and recovery relies on them
+                // After a process crash, the last entries may be only in the page cache. Sync them, because recovery
+                // treats them as durable.
+                file.sync();
             }
             return entries;
         }
@@ -117,8 +125,8 @@ public final class JournalFiles {
     }
 
     /**
-     * Marks the file's content as obsolete. That is durable once its directory is synced, which must happen before a log is
-     * truncated.
+     * Renames a journal file to a spare, so that recovery ignores its entries. The caller must sync the directory
+     * before any log is truncated, or a crash could bring the entries back.
      */
     public void setAside(Path file) {
         String name = String.valueOf(file.getFileName());
@@ -132,7 +140,7 @@ public final class JournalFiles {
         }
     }
 
-    /** Deletes spares whose reuse a crash interrupted. */
+    /** Deletes the spare journal files that were being prepared for reuse when the node crashed. */
     public void removeClaimed() {
         for (String name : disk.list(directory)) {
             if (name.endsWith(CLAIMED)) {
@@ -142,10 +150,10 @@ public final class JournalFiles {
     }
 
     /**
-     * Turns a spare of exactly that size into the empty file {@code target}. Safe from any thread: the first thread to rename a
-     * spare owns it.
+     * Reuses a spare file of exactly {@code fileBytes} as the empty journal file {@code target}. Shards may call this
+     * concurrently: the first to rename a spare owns it.
      *
-     * @return false if there is none
+     * @return false if there is no such spare
      */
     boolean reuse(Path target, int fileBytes) {
         Path claimed = target.resolveSibling(target.getFileName() + CLAIMED);
@@ -168,13 +176,16 @@ public final class JournalFiles {
             return true;
         } catch (StorageException e) {
             if (e.kind() == Kind.NOT_FOUND) {
-                return false; // another shard was faster
+                return false; // another shard has taken this spare file first
             }
             throw e;
         }
     }
 
-    /** Zeroes the first header. That empties the file, because reading stops at the first invalid entry. */
+    /**
+     * Empties a journal file by zeroing its first entry's header. That suffices, because reading stops at the first
+     * invalid entry.
+     */
     private void forgetEntries(Path path) {
         try (DiskFile file = disk.open(path, OpenMode.WRITE)) {
             file.write(ByteBuffer.allocate(JournalEntry.HEADER_BYTES), 0);

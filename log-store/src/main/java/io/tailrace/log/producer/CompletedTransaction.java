@@ -4,8 +4,8 @@ package io.tailrace.log.producer;
 import io.tailrace.log.txn.AbortedTransaction;
 
 /**
- * A transaction whose marker was appended. An aborted one goes into the transaction index before
- * {@link ProducerStates#complete} lets the stable offset move past it.
+ * A transaction whose marker was appended. If it was aborted, the caller must add it to the transaction index before
+ * {@link ProducerStates#complete} lets the last stable offset move past it.
  *
  * @param producerId the producer of the transaction
  * @param firstOffset the offset of its first record in this partition

@@ -3,13 +3,16 @@ package io.tailrace.log.producer;
 
 import java.util.stream.LongStream;
 
-/** Selects the longest idle producers of one or more logs. Each log offers its producers to {@link #takes} once. */
+/**
+ * Selects the producers that have been idle longest, across one or more logs, for eviction. Each log then calls
+ * {@link #takes} once for each of its producers.
+ */
 public final class Eviction {
 
     private final int count;
     private final long cutoffMs;
 
-    /** How many more of the producers that last wrote exactly at the cutoff are evicted. */
+    /** How many of the producers whose last write was exactly at the cutoff time remain to be evicted. */
     private int tiesLeft;
 
     /**
@@ -29,7 +32,7 @@ public final class Eviction {
         return count;
     }
 
-    /** Returns when the most recently active of the evicted producers last wrote. */
+    /** Returns the cutoff time: the last write of the most recently active producer that is evicted. */
     public long cutoffMs() {
         return cutoffMs;
     }

@@ -28,7 +28,8 @@ public record ProducerLimits(long expirationMs, boolean verifiesTransactions, in
     }
 
     /**
-     * Returns how many producers stay after an eviction. It leaves headroom, because each eviction scans all producers.
+     * Returns how many producers remain after an eviction. That is a fifth below the limit, so that evictions, which
+     * scan all producers, are rare.
      */
     public int retainedProducers() {
         return maxProducers - maxProducers / 5;

@@ -5,8 +5,7 @@ import io.tailrace.protocol.record.RecordBatchView;
 import java.util.List;
 
 /**
- * One producer: its epoch, its last five batches in a ring, and the transaction it has open here. Mutable, and never seen
- * outside this package.
+ * The state of one producer in one log: its epoch, its last five batches in a ring buffer, and its open transaction.
  */
 final class ProducerState {
 
@@ -22,7 +21,7 @@ final class ProducerState {
     private short epoch = RecordBatchView.NO_PRODUCER_EPOCH;
     private int coordinatorEpoch = -1;
     private long lastTimestamp = -1;
-    private long heardMs = -1;
+    private long lastWriteMs = -1;
     private long transactionFirstOffset = NO_OFFSET;
 
     private final int[] lastSequences = new int[WINDOW];
@@ -103,8 +102,9 @@ final class ProducerState {
     }
 
     /**
-     * Returns true if no sequence of the batch is above the last written one. The batch may be a resent part of the
-     * last one. Sequences that are half the range apart cannot be ordered, and return false.
+     * Returns true if all sequence numbers of the batch are at or below the last one that this producer has written, so
+     * that the batch is a resend. Returns false if they are half the sequence range apart or more, because wrap-around
+     * makes their order ambiguous.
      */
     boolean isPast(RecordBatchView batch) {
         return count > 0
@@ -115,8 +115,8 @@ final class ProducerState {
     }
 
     /**
-     * Returns true if the log has all records of a batch that is older than the five remembered ones. A producer
-     * resends such a batch after a leader change: the old leader replicated it without responding, and the new one has
+     * Returns true if the batch is a duplicate that is older than the five remembered batches. A producer resends such
+     * a batch after a leader change, if the old leader replicated it without responding, and the new leader has
      * appended more than five batches since.
      */
     boolean hasWritten(RecordBatchView batch) {
@@ -149,16 +149,16 @@ final class ProducerState {
     }
 
     /**
-     * Advances the time of the last write. It is separate from record timestamps, which can be arbitrary, as in
-     * mirrored data.
+     * Advances the time of the producer's last write, which decides when it expires. Record timestamps cannot serve for
+     * that, because they can be arbitrary, as in mirrored data.
      */
     void recordWrite(long atMs) {
-        heardMs = Math.max(heardMs, atMs);
+        lastWriteMs = Math.max(lastWriteMs, atMs);
     }
 
     /** Returns the time of the last write, by this node's clock. */
-    long heardMs() {
-        return heardMs;
+    long lastWriteMs() {
+        return lastWriteMs;
     }
 
     private void moveTo(short newEpoch) {

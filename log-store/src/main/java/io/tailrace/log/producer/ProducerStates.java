@@ -45,10 +45,10 @@ public final class ProducerStates {
     public static final long NO_OFFSET = -1;
 
     /** The value of {@link #forgottenUpTo} if no producer was forgotten. */
-    public static final long NOBODY = -1;
+    public static final long NONE_FORGOTTEN = -1;
 
     /** The value of {@link #forgottenUpTo} if any producer may have been forgotten. */
-    public static final long ANYBODY = Long.MAX_VALUE;
+    public static final long ANY_FORGOTTEN = Long.MAX_VALUE;
 
     private record Transaction(long producerId, long lastOffset) {}
 
@@ -68,7 +68,7 @@ public final class ProducerStates {
      * The greatest producer id that may have been forgotten. An unknown producer with a greater id has never written to
      * this log.
      */
-    private long forgottenUpTo = NOBODY;
+    private long forgottenUpTo = NONE_FORGOTTEN;
 
     public ProducerStates(ProducerLimits limits) {
         this.limits = limits;
@@ -113,15 +113,16 @@ public final class ProducerStates {
                 && batch.producerId() > forgottenUpTo
                 && origin == AppendOrigin.GATEWAY
                 && batch.baseSequence() != 0) {
-            return SequenceRules.notTheFirst(batch);
+            return SequenceRules.rejectNonZeroStart(batch);
         }
         return SequenceRules.checkData(
                 known, verifications.find(batch.producerId()), batch, origin, terms.hasOwnEpoch());
     }
 
     /**
-     * Returns true if the transaction cannot have ended since the coordinator confirmed it. Its end removes the guard
-     * or, with an epoch per transaction, makes the batch's epoch stale.
+     * Returns true if the producer's transaction is still the one that the coordinator has confirmed. With an epoch per
+     * transaction, the epoch check already ensures that. Otherwise the verification guard must still be valid, as the
+     * end of a transaction removes it.
      */
     private boolean isVerified(long producerId, TransactionTerms terms) {
         return terms.hasOwnEpoch() || verifications.confirms(producerId, terms.verificationGuard());
@@ -135,7 +136,7 @@ public final class ProducerStates {
      *     {@link #complete}
      */
     public @Nullable CompletedTransaction append(RecordBatchView batch, long nowMs) {
-        sawUpTo(batch.baseOffset());
+        observeEndOffset(batch.baseOffset());
         endOffset = batch.nextOffset();
         if (!batch.hasProducerId()) {
             return null;
@@ -144,12 +145,12 @@ public final class ProducerStates {
     }
 
     /**
-     * Records that the log has or had batches up to that offset. If some were not applied here, their producers are
-     * unknown.
+     * Records that the log reaches {@code offset}. If the batches applied so far end elsewhere, some were skipped, and
+     * so any producer may be missing from this state.
      */
-    public void sawUpTo(long offset) {
+    public void observeEndOffset(long offset) {
         if (offset != endOffset) {
-            forgottenUpTo = ANYBODY;
+            forgottenUpTo = ANY_FORGOTTEN;
         }
     }
 
@@ -190,8 +191,8 @@ public final class ProducerStates {
     private ProducerState findOrAdd(long producerId) {
         if (producers.size() >= evictAbove && !knows(producerId)) {
             evict(new Eviction(evictableWritesMs(), producers.size() - limits.retainedProducers()));
-            // Producers with open transactions cannot be evicted and may keep the size above the limit. Let it grow by
-            // a quarter before trying again.
+            // Producers with open transactions cannot be evicted, so the count may still be above the limit. To avoid a
+            // scan at every append, let it grow by a quarter before the next eviction.
             evictAbove = Math.max(limits.maxProducers(), producers.size() * 5L / 4) + 1;
         }
         return producers.computeIfAbsent(producerId, ProducerState::new);
@@ -207,7 +208,9 @@ public final class ProducerStates {
         return otherwise;
     }
 
-    /** Lets the stable offset move past a transaction, as soon as its marker is replicated. */
+    /**
+     * Marks a transaction as ended. The last stable offset moves past it once the high watermark has passed its marker.
+     */
     public void complete(CompletedTransaction transaction) {
         Transaction begun = ongoing.remove(transaction.firstOffset());
         if (begun == null) {
@@ -263,8 +266,8 @@ public final class ProducerStates {
     /**
      * Starts the verification of a transaction with its coordinator, before its first batch is appended (KIP-890).
      *
-     * @return a guard for the append, which fails if another transaction intervened; {@link TransactionTerms#NO_GUARD}
-     *     if the transaction is already ongoing here
+     * @return a token that the append must present, and that becomes invalid if the transaction ends meanwhile;
+     *     {@link TransactionTerms#NO_GUARD} if the transaction is already ongoing here
      */
     public long beginVerification(long producerId, short epoch, int sequence, long nowMs) {
         ProducerState known = producers.get(producerId);
@@ -285,27 +288,28 @@ public final class ProducerStates {
     }
 
     /**
-     * Returns the lowest last offset of the producers that wrote since then, or {@link Long#MAX_VALUE}. Producers that
-     * have ended a transaction do not count, because their coordinator rejects a late retry.
+     * Returns the lowest offset whose batch a producer may still retry, or {@link Long#MAX_VALUE}. It considers the
+     * last batch of each producer that has written since {@code sinceMs}. Producers that have ended a transaction are
+     * ignored, because their coordinator rejects a late retry.
      */
     public long firstRetriableOffset(long sinceMs) {
         return producers.values().stream()
-                .filter(it -> it.hasBatch() && it.heardMs() >= sinceMs && it.coordinatorEpoch() < 0)
+                .filter(it -> it.hasBatch() && it.lastWriteMs() >= sinceMs && it.coordinatorEpoch() < 0)
                 .mapToLong(ProducerState::lastOffset)
                 .min()
                 .orElse(Long.MAX_VALUE);
     }
 
-    /** Returns when each producer without an open transaction last wrote. */
+    /** Returns the last write time of each producer that may be evicted, which is each without an open transaction. */
     public LongStream evictableWritesMs() {
         return producers.values().stream()
                 .filter(producer -> !producer.hasTransaction())
-                .mapToLong(ProducerState::heardMs);
+                .mapToLong(ProducerState::lastWriteMs);
     }
 
     /** Forgets the producers that {@code eviction} selects, as if they had expired. */
     public void evict(Eviction eviction) {
-        forgetIf(producer -> !producer.hasTransaction() && eviction.takes(producer.heardMs()));
+        forgetIf(producer -> !producer.hasTransaction() && eviction.takes(producer.lastWriteMs()));
     }
 
     private int forgetIf(Predicate<ProducerState> selected) {
@@ -324,13 +328,13 @@ public final class ProducerStates {
         forgottenUpTo = Math.max(forgottenUpTo, producerId);
     }
 
-    /** Returns the greatest id of a producer that may have been forgotten, or {@link #NOBODY} or {@link #ANYBODY}. */
+    /** Returns the greatest id of a producer that may have been forgotten, or {@link #NONE_FORGOTTEN} or {@link #ANY_FORGOTTEN}. */
     public long forgottenUpTo() {
         return forgottenUpTo;
     }
 
     private boolean isExpired(ProducerState producer, long nowMs) {
-        return !producer.hasTransaction() && nowMs - producer.heardMs() >= limits.expirationMs();
+        return !producer.hasTransaction() && nowMs - producer.lastWriteMs() >= limits.expirationMs();
     }
 
     /** Clears all state before the log is replayed from {@code offset}. */
@@ -340,17 +344,17 @@ public final class ProducerStates {
         unreplicated.clear();
         verifications.clear();
         endOffset = offset;
-        forgottenUpTo = offset == 0 ? NOBODY : ANYBODY;
+        forgottenUpTo = offset == 0 ? NONE_FORGOTTEN : ANY_FORGOTTEN;
     }
 
     /**
      * Replaces the state with a snapshot taken at {@code offset}. The caller replays the later batches next.
      *
      * @param forgottenUpTo the value of {@link #forgottenUpTo()} at or after the snapshot
-     * @param heardMs the last write times from {@link #heardMs()}, or one upper bound for all producers
+     * @param lastWriteMs each producer's last write time, from {@link #lastWriteMs()}, or one upper bound for all producers
      */
     public void load(
-            Collection<ProducerDescription> snapshot, long offset, long forgottenUpTo, long[] heardMs, long nowMs) {
+            Collection<ProducerDescription> snapshot, long offset, long forgottenUpTo, long[] lastWriteMs, long nowMs) {
         reset(offset);
         this.forgottenUpTo = forgottenUpTo;
         int place = 0;
@@ -359,7 +363,7 @@ public final class ProducerStates {
             ProducerState producer = findOrAdd(description.producerId());
             producer.load(description);
             if (isNew) {
-                producer.recordWrite(heardMs[heardMs.length == 1 ? 0 : place++]);
+                producer.recordWrite(lastWriteMs[lastWriteMs.length == 1 ? 0 : place++]);
             }
             if (description.hasTransaction()) {
                 ongoing.put(description.transactionFirstOffset(), new Transaction(description.producerId(), NO_OFFSET));
@@ -369,7 +373,10 @@ public final class ProducerStates {
         expire(nowMs);
     }
 
-    /** Returns the exclusive end offset of the applied batches, which also names a snapshot. */
+    /**
+     * Returns the end offset of the batches that this state reflects, exclusive. A snapshot of the state is named after
+     * this offset.
+     */
     public long endOffset() {
         return endOffset;
     }
@@ -393,8 +400,8 @@ public final class ProducerStates {
     }
 
     /** Returns the last write time of each producer, ordered by id. */
-    public long[] heardMs() {
-        return producers.values().stream().mapToLong(ProducerState::heardMs).toArray();
+    public long[] lastWriteMs() {
+        return producers.values().stream().mapToLong(ProducerState::lastWriteMs).toArray();
     }
 
     public boolean knows(long producerId) {

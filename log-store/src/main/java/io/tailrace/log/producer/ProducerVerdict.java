@@ -12,7 +12,8 @@ public sealed interface ProducerVerdict {
     }
 
     /**
-     * The batch is already in the log. The producer gets the original offsets once they are as durable as it requested.
+     * The batch is already in the log. The producer gets the original offsets in its response, once that batch
+     * satisfies the request's acks.
      *
      * @param firstOffset the original's base offset, or -1 if the original is no longer among the remembered batches
      * @param lastOffset the original's last offset, or that of a later batch if it is unknown

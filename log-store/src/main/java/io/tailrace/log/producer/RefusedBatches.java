@@ -20,8 +20,8 @@ import org.apache.kafka.common.protocol.Errors;
 public final class RefusedBatches<K> {
 
     /**
-     * How long a rejection is remembered. A producer keeps sending until it reads the error, and that response can be
-     * queued behind earlier ones for a whole request timeout.
+     * How long a rejected batch is remembered. The producer keeps sending later batches until it reads the error, and
+     * that response can be queued behind earlier ones for a whole request timeout.
      */
     static final long REMEMBERED_MS = 60_000;
 
@@ -31,7 +31,10 @@ public final class RefusedBatches<K> {
 
     private record Refused(int sequence, Errors error, long atMs) {}
 
-    /** The rejected batch with the lowest sequence for each producer, in order of rejection. */
+    /**
+     * For each producer and partition, the rejected batch with the lowest sequence number. The oldest rejection comes
+     * first.
+     */
     private final Map<Key<K>, Refused> first = new LinkedHashMap<>(0);
 
     /** Records a rejected batch. */
@@ -63,7 +66,10 @@ public final class RefusedBatches<K> {
                 (key, refused) -> refused.sequence <= sequence ? null : refused);
     }
 
-    /** Returns the error of an earlier batch that was rejected recently, or NONE. */
+    /**
+     * Returns the error with which an earlier batch of this producer was recently rejected, or NONE. If there is one,
+     * this batch must be rejected too.
+     */
     public Errors earlierError(K partition, long producerId, short epoch, int sequence, long nowMs) {
         if (first.isEmpty() || producerId < 0) {
             return Errors.NONE;

@@ -6,7 +6,10 @@ import io.tailrace.protocol.record.RecordBatchView;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Decides which batch of a producer may come next; pure. {@link ProducerStates} describes the rules. */
+/**
+ * Checks a batch's producer epoch and sequence numbers against the producer's state. It has no side effects.
+ * {@link ProducerStates} describes the rules.
+ */
 final class SequenceRules {
 
     private static final ProducerVerdict ACCEPTED = ProducerVerdict.Accepted.ACCEPTED;
@@ -16,7 +19,12 @@ final class SequenceRules {
 
     private SequenceRules() {}
 
-    /** @param hasOwnEpoch whether the marker has an epoch above that of the data it ends */
+    /**
+     * Checks whether a transaction marker may be appended.
+     *
+     * @param hasOwnEpoch true if each transaction has its own producer epoch (KIP-890), so that the marker's epoch must
+     *     be above that of the data
+     */
     static ProducerVerdict checkMarker(@Nullable ProducerState known, RecordBatchView batch, boolean hasOwnEpoch) {
         short epoch = batch.producerEpoch();
         if (epoch < RecordBatchView.NO_PRODUCER_EPOCH) {
@@ -25,7 +33,8 @@ final class SequenceRules {
                     "marker for producer %d has epoch %d".formatted(batch.producerId(), epoch));
         }
         if (known != null) {
-            // A retry of a marker whose response was lost. The transaction is over, so a second marker is harmless.
+            // Accept a marker that the coordinator resends because the response was lost. The transaction has already
+            // ended, so a second marker is harmless.
             boolean repeated = epoch == known.epoch() && !known.hasTransaction();
             boolean stale = hasOwnEpoch ? epoch <= known.epoch() && !repeated : epoch < known.epoch();
             if (stale) {
@@ -44,6 +53,8 @@ final class SequenceRules {
     }
 
     /**
+     * Checks whether a data batch may be appended.
+     *
      * @param hasOwnEpoch true if the batch's transaction has its own producer epoch (KIP-890), and so starts each
      *     partition at sequence 0
      */
@@ -57,7 +68,8 @@ final class SequenceRules {
         if (known != null && epoch < known.epoch()) {
             return staleEpoch(known, epoch);
         }
-        // A coordinator's batches (offsets of a transaction) have no sequence.
+        // Check sequence numbers only for producers. The batches of a coordinator, such as transactional offset
+        // commits, have none.
         if (origin.isProducer()) {
             ProducerVerdict verdict = checkSequence(known, pending, batch, hasOwnEpoch);
             if (verdict != ACCEPTED) {
@@ -98,7 +110,7 @@ final class SequenceRules {
     }
 
     /** Rejects the first batch of a new producer because it does not start at sequence 0. */
-    static ProducerVerdict notTheFirst(RecordBatchView batch) {
+    static ProducerVerdict rejectNonZeroStart(RecordBatchView batch) {
         return outOfOrder(batch, "0, as this producer has written nothing here");
     }
 

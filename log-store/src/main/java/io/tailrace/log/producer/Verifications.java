@@ -5,15 +5,20 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Transactions that wait for the coordinator to confirm that this partition belongs to them (KIP-890). Needed where all
- * transactions of a producer share one epoch.
+ * Tracks the transactions that wait for their coordinator to confirm that this partition belongs to them (KIP-890).
+ * This is needed only for producers that use one epoch for all their transactions.
  *
- * <p>A guard is valid for one transaction of one producer. The next appended batch or marker removes it, so a late confirmation
- * cannot admit a batch to a later transaction.
+ * <p>Each verification has a guard, a token that is valid for one transaction of one producer. The producer's next
+ * batch or marker removes it, so a late confirmation cannot admit a batch to a later transaction.
  */
 final class Verifications {
 
-    /** @param lowestSequence the lowest sequence seen while waiting; a batch above it would leave a gap */
+    /**
+     * A verification that waits for the coordinator.
+     *
+     * @param lowestSequence the lowest sequence number that the producer has sent meanwhile; accepting a higher one
+     *     first would leave a gap
+     */
     record Pending(long guard, short epoch, int lowestSequence, long sinceMs) {}
 
     private final TreeMap<Long, Pending> byProducer = new TreeMap<>();

@@ -18,7 +18,10 @@ import org.apache.kafka.common.TopicPartition;
  */
 public final class CheckpointTiers {
 
-    /** Each tier is a quarter of the size of the previous one. */
+    /**
+     * Each tier of incremental checkpoints holds a quarter as many partitions as the previous one, which is a shift by
+     * two bits.
+     */
     private static final int SHIFT = 2;
 
     /** The maximum number of tiers. */

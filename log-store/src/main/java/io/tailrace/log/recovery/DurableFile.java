@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Replaces small files atomically: write a temporary file, sync it, rename it, and sync the directory. KAFKA-16541
- * resulted from a missing step. A crash leaves either the old or the new content.
+ * Replaces small files atomically, so that a crash leaves either the old or the new content. It writes a temporary
+ * file, syncs it, renames it, and syncs the directory. Omitting one of these steps caused KAFKA-16541.
  */
 public final class DurableFile {
 

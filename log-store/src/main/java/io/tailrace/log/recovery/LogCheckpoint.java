@@ -32,12 +32,12 @@ public record LogCheckpoint(
         epochs = List.copyOf(epochs);
     }
 
-    /** The end of a log that has not been recovered since a crash. */
+    /** The value of {@code endOffset} for a log that has not been recovered since a crash. */
     public static final long UNKNOWN = -1;
 
     /** Returns the entry of a new log. */
     public static LogCheckpoint empty(long journalFloor) {
-        return new LogCheckpoint(0, 0, 0, 0, journalFloor, 0, ProducerStates.NOBODY, List.of());
+        return new LogCheckpoint(0, 0, 0, 0, journalFloor, 0, ProducerStates.NONE_FORGOTTEN, List.of());
     }
 
     /** Returns a copy that ignores journal entries up to {@code sequence}. */

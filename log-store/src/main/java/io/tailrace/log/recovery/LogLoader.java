@@ -15,8 +15,8 @@ import io.tailrace.log.segment.Segment;
 import io.tailrace.log.segment.SegmentFiles;
 import io.tailrace.log.segment.SegmentListing;
 import io.tailrace.log.segment.Segments;
+import io.tailrace.log.segment.ShardResources;
 import io.tailrace.log.segment.Unsynced;
-import io.tailrace.log.segment.Workbench;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
@@ -37,20 +37,22 @@ public final class LogLoader {
     /** The file that holds the history of leader epochs. */
     public static final String LEADER_EPOCHS = "leader-epoch-checkpoint";
 
-    private final Workbench bench;
+    private final ShardResources resources;
     private final ProducerLimits producerLimits;
     private final Consumer<Path> retired;
     private final long nowMs;
 
     /** @param retired receives the files to delete later */
-    public LogLoader(Workbench bench, ProducerLimits producerLimits, Consumer<Path> retired, long nowMs) {
-        this.bench = bench;
+    public LogLoader(ShardResources resources, ProducerLimits producerLimits, Consumer<Path> retired, long nowMs) {
+        this.resources = resources;
         this.producerLimits = producerLimits;
         this.retired = retired;
         this.nowMs = nowMs;
     }
 
     /**
+     * Loads a log from its files, and repairs what a crash has left.
+     *
      * @param pendingEpochs leader epochs that may not be in their file yet
      * @param recoveryPoint the exclusive end offset of the synced segments, or 0 if unknown
      * @param logStartOffset the checkpointed log start offset, or 0
@@ -64,27 +66,28 @@ public final class LogLoader {
             List<EpochStart> pendingEpochs,
             long forgottenUpTo,
             Unsynced unsynced) {
-        SegmentListing listing = new SegmentListing(bench.disk(), directory);
+        SegmentListing listing = new SegmentListing(resources.disk(), directory);
         if (listing.names().stream().anyMatch(SegmentSwap::isUnfinished)) {
-            SegmentSwap.recover(bench.disk(), directory);
-            listing = new SegmentListing(bench.disk(), directory);
+            SegmentSwap.recover(resources.disk(), directory);
+            listing = new SegmentListing(resources.disk(), directory);
         }
         retireLeftovers(listing);
         TailRecovery.Recovered tail =
-                new TailRecovery(bench, listing, config, retired).run(recoveryPoint, logStartOffset);
-        Segments segments = new Segments(bench, directory, tail.segments(), unsynced, retired, nowMs);
+                new TailRecovery(resources, listing, config, retired).run(recoveryPoint, logStartOffset);
+        Segments segments = new Segments(resources, directory, tail.segments(), unsynced, retired, nowMs);
         if (tail.isChanged()) {
             segments.trimFiles();
         }
         long start = Math.max(logStartOffset, segments.first().baseOffset());
         if (start > segments.endOffset()) {
-            segments.restartAt(start); // all remaining records are below the log start offset
+            // the segments end below the log start offset, so all of their records are deleted
+            segments.restartAt(start);
         }
         LeaderEpochs epochs = epochs(listing, segments, pendingEpochs, tail.checkedFromOffset());
         epochs.truncateFromStart(start);
         epochs.truncateFromEnd(segments.endOffset() + 1);
         long trustedBelow = tail.isClean() ? segments.endOffset() : tail.checkedFromOffset();
-        var producers = new ProducerLoader(bench, listing, producerLimits, nowMs)
+        var producers = new ProducerLoader(resources, listing, producerLimits, nowMs)
                 .load(segments, start, trustedBelow, forgottenUpTo);
         return new LoadedLog(segments, epochs, producers, start, tail.isChanged());
     }
@@ -99,14 +102,14 @@ public final class LogLoader {
             SegmentConfig config,
             long endOffset,
             long logStartOffset,
-            RestingLog resting,
+            UnloadedLog resting,
             long forgottenUpTo,
             Unsynced unsynced) {
-        SegmentListing listing = new SegmentListing(bench.disk(), directory);
-        List<Segment> found = new TailRecovery(bench, listing, config, retired).resume(endOffset);
+        SegmentListing listing = new SegmentListing(resources.disk(), directory);
+        List<Segment> found = new TailRecovery(resources, listing, config, retired).resume(endOffset);
         ProducerStates producers = resting.restore(producerLimits, endOffset, forgottenUpTo, nowMs);
         return new LoadedLog(
-                new Segments(bench, directory, found, unsynced, retired, nowMs),
+                new Segments(resources, directory, found, unsynced, retired, nowMs),
                 resting.epochs(),
                 producers,
                 logStartOffset,
@@ -118,8 +121,9 @@ public final class LogLoader {
             if (name.endsWith(SegmentFiles.DELETED) || name.endsWith(DurableFile.TEMPORARY)) {
                 retired.accept(listing.directory().resolve(name));
             } else if (GapMarker.isStale(name, listing)) {
-                // Delete the marker now: a follower may recreate one with the same name.
-                bench.disk().delete(listing.directory().resolve(name));
+                // Delete the stale gap marker now, not after the usual delay, because a follower may create a new one
+                // with the same name.
+                resources.disk().delete(listing.directory().resolve(name));
             }
         }
     }
@@ -133,10 +137,11 @@ public final class LogLoader {
             Path file = listing.directory().resolve(LEADER_EPOCHS);
             try {
                 epochs = LeaderEpochs.fromCheckpoint(
-                        DurableFile.read(bench.disk(), file).orElse(new byte[0]));
+                        DurableFile.read(resources.disk(), file).orElse(new byte[0]));
                 isWhole = true;
             } catch (MalformedCheckpointException e) {
-                // The file was damaged externally. The epochs are rebuilt from the batches.
+                // The epoch file is written atomically, so something else has damaged it. The code below rebuilds the
+                // epochs from the batches.
             }
         }
         for (EpochStart epoch : pending) {
@@ -160,7 +165,8 @@ public final class LogLoader {
 
     private static void takeEpochs(LeaderEpochs epochs, Segments segments, long fromOffset) {
         segments.walk(fromOffset, batch -> {
-            // Skip known epochs, to preserve later epochs that have no records yet.
+            // Assign only epochs that the history lacks. Assigning a known one again would remove later epochs that
+            // have no records yet.
             if (batch.partitionLeaderEpoch() >= 0
                     && epochs.epochAt(batch.baseOffset()) != batch.partitionLeaderEpoch()) {
                 epochs.assign(batch.partitionLeaderEpoch(), batch.baseOffset());

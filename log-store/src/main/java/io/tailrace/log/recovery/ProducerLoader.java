@@ -10,7 +10,7 @@ import io.tailrace.log.segment.Segment;
 import io.tailrace.log.segment.SegmentFiles;
 import io.tailrace.log.segment.SegmentListing;
 import io.tailrace.log.segment.Segments;
-import io.tailrace.log.segment.Workbench;
+import io.tailrace.log.segment.ShardResources;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -19,9 +19,11 @@ import java.util.Optional;
  * Restores the producers of a log from the latest valid snapshot and the headers of later batches. It also rebuilds the
  * transaction indexes of the replayed part.
  */
-record ProducerLoader(Workbench bench, SegmentListing listing, ProducerLimits limits, long nowMs) {
+record ProducerLoader(ShardResources resources, SegmentListing listing, ProducerLimits limits, long nowMs) {
 
     /**
+     * Rebuilds the producer state at the end of the log.
+     *
      * @param trustedBelow the offset below which the transaction indexes are trusted
      * @param forgottenUpTo the {@link ProducerStates#forgottenUpTo} that applies to existing snapshots
      */
@@ -39,7 +41,7 @@ record ProducerLoader(Workbench bench, SegmentListing listing, ProducerLimits li
                 producers.complete(ended);
             }
         });
-        producers.sawUpTo(segments.endOffset());
+        producers.observeEndOffset(segments.endOffset());
         return producers;
     }
 
@@ -60,28 +62,30 @@ record ProducerLoader(Workbench bench, SegmentListing listing, ProducerLimits li
             long offset = offsets[i];
             Path file = listing.directory().resolve(SegmentFiles.name(offset, SegmentFiles.PRODUCER_SNAPSHOT));
             if (offset > segments.endOffset()) {
-                // The snapshot describes batches that a crash or truncation removed. Delete it, because new batches
-                // will reuse their offsets.
-                bench.disk().delete(file);
+                // This producer snapshot lies beyond the log's end, so it describes batches that a crash or truncation
+                // has removed. Delete it, because new batches will reuse those offsets.
+                resources.disk().delete(file);
                 segments.unsynced().directory();
                 continue;
             }
             if (offset > atMost) {
                 continue;
             }
-            Optional<byte[]> content = DurableFile.read(bench.disk(), file);
+            Optional<byte[]> content = DurableFile.read(resources.disk(), file);
             try {
                 if (content.isPresent()) {
                     producers.load(
                             ProducerSnapshot.decode(ByteBuffer.wrap(content.get())),
                             offset,
                             forgottenUpTo,
-                            new long[] {bench.disk().modifiedMs(file)},
+                            new long[] {resources.disk().modifiedMs(file)},
                             nowMs);
                     return offset;
                 }
             } catch (CorruptSnapshotException e) {
-                bench.disk().delete(file); // an older snapshot or the log has the same information
+                resources
+                        .disk()
+                        .delete(file); // the loop falls back to an older snapshot, or to replaying the whole log
             }
         }
         long start = Math.max(logStartOffset, segments.first().baseOffset());

@@ -153,7 +153,7 @@ public record ShardCheckpoint(long sequence, List<Entry> entries) {
                                 bytes.getLong(),
                                 bytes.getLong(),
                                 bytes.getLong(),
-                                version == WITHOUT_PRODUCERS ? ProducerStates.ANYBODY : bytes.getLong(),
+                                version == WITHOUT_PRODUCERS ? ProducerStates.ANY_FORGOTTEN : bytes.getLong(),
                                 epochs(bytes))));
             }
         } catch (BufferUnderflowException | IllegalArgumentException e) {

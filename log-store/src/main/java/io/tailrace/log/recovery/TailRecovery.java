@@ -7,19 +7,22 @@ import io.tailrace.log.segment.Segment;
 import io.tailrace.log.segment.SegmentFiles;
 import io.tailrace.log.segment.SegmentListing;
 import io.tailrace.log.segment.SegmentScan;
-import io.tailrace.log.segment.Workbench;
+import io.tailrace.log.segment.ShardResources;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Finds where a log ends. Segments wholly below the recovery point are trusted; from there on every batch is checked. A
- * segment is dropped if it comes after a torn one, or after a gap without a {@link GapMarker}: it was never synced.
+ * Finds where a log ends after a restart. Segments that lie wholly below the recovery point are trusted; from there on,
+ * every batch is checked. A segment that follows a torn one, or follows an offset gap without a {@link GapMarker},
+ * cannot have been synced, and is dropped.
  */
 final class TailRecovery {
 
     /**
+     * The segments of a log after its tail has been checked.
+     *
      * @param segments from the oldest to the active one; at least one
      * @param checkedFromOffset the first offset that was validated
      * @param isClean whether the log ended exactly at its recovery point
@@ -27,15 +30,15 @@ final class TailRecovery {
      */
     record Recovered(List<Segment> segments, long checkedFromOffset, boolean isClean, boolean isChanged) {}
 
-    private final Workbench bench;
+    private final ShardResources resources;
     private final SegmentListing listing;
     private final SegmentConfig config;
     private final Consumer<Path> retired;
     private boolean changed;
     private int leaderEpoch = -1;
 
-    TailRecovery(Workbench bench, SegmentListing listing, SegmentConfig config, Consumer<Path> retired) {
-        this.bench = bench;
+    TailRecovery(ShardResources resources, SegmentListing listing, SegmentConfig config, Consumer<Path> retired) {
+        this.resources = resources;
         this.listing = listing;
         this.config = config;
         this.retired = retired;
@@ -47,7 +50,7 @@ final class TailRecovery {
             if (recoveryPoint > logStartOffset) {
                 throw LogLoader.corrupt("no segment is left of a log that was synced up to " + recoveryPoint);
             }
-            Segment empty = Segment.create(bench, listing.directory(), logStartOffset);
+            Segment empty = Segment.create(resources, listing.directory(), logStartOffset);
             return new Recovered(List.of(empty), logStartOffset, true, false);
         }
         int firstChecked = firstChecked(bases, recoveryPoint);
@@ -61,7 +64,7 @@ final class TailRecovery {
                 sound = false;
                 continue;
             }
-            Segment segment = Segment.existing(bench, listing, bases[i]);
+            Segment segment = Segment.existing(resources, listing, bases[i]);
             int entry = i == firstChecked ? segment.trustedEntry(recoveryPoint) : -1;
             sound = check(segment, entry, recoveryPoint);
             if (entry >= 0) {
@@ -84,10 +87,11 @@ final class TailRecovery {
     List<Segment> resume(long endOffset) {
         long[] bases = listing.offsets(SegmentFiles.LOG);
         if (bases.length == 0) {
-            return List.of(Segment.create(bench, listing.directory(), endOffset)); // nothing was ever written
+            // the log has no segment file, because nothing was ever written
+            return List.of(Segment.create(resources, listing.directory(), endOffset));
         }
         List<Segment> segments = trust(bases, bases.length - 1);
-        Segment active = Segment.existing(bench, listing, bases[bases.length - 1]);
+        Segment active = Segment.existing(resources, listing, bases[bases.length - 1]);
         check(active, active.trustedEntry(endOffset), endOffset);
         if (changed || active.endOffset() != endOffset) {
             throw LogLoader.corrupt("the log ends at " + active.endOffset() + " in its files, and ended at " + endOffset
@@ -101,7 +105,7 @@ final class TailRecovery {
     private List<Segment> trust(long[] bases, int count) {
         List<Segment> segments = new ArrayList<>(bases.length);
         for (int i = 0; i < count; i++) {
-            Segment sealed = Segment.existing(bench, listing, bases[i]);
+            Segment sealed = Segment.existing(resources, listing, bases[i]);
             sealed.trust(bases[i + 1], config.indexIntervalBytes());
             segments.add(sealed);
         }
@@ -122,7 +126,8 @@ final class TailRecovery {
         SegmentScan scan = new SegmentScan(segment, size, leaderEpoch);
         boolean sound = scan.run(entry, config.indexIntervalBytes());
         if (entry >= 0 && segment.endOffset() < recoveryPoint) {
-            // Either the index is wrong or synced data is lost. A scan from the start shows which.
+            // The scan from the index entry has ended below the recovery point. Either the index is wrong or synced
+            // data is lost, so scan again from the segment's start.
             scan = new SegmentScan(segment, size, leaderEpoch);
             sound = scan.run(-1, config.indexIntervalBytes());
         }
@@ -145,7 +150,7 @@ final class TailRecovery {
             if (listing.has(name)) {
                 Path file = listing.directory().resolve(name);
                 Path target = file.resolveSibling(name + SegmentFiles.DELETED);
-                bench.disk().rename(file, target);
+                resources.disk().rename(file, target);
                 retired.accept(target);
             }
         }

@@ -105,7 +105,10 @@ public final class LogScrub implements AutoCloseable {
         return bytes;
     }
 
-    /** Returns true if two consecutive scrubs found the same damage, which rules out a concurrent change. */
+    /**
+     * Returns true if two consecutive scrubs have found the same damage. It is then real, and not the effect of a
+     * concurrent change to the file.
+     */
     public static boolean isSame(Optional<Damage> first, Optional<Damage> second) {
         return first.isPresent() && first.equals(second);
     }

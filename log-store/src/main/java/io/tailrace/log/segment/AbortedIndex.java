@@ -49,7 +49,7 @@ public final class AbortedIndex {
                 : AbortedTransactions.Lookup.NOTHING_YET;
     }
 
-    /** Returns true if the file is absent or valid. */
+    /** Returns true unless the index file exists and is corrupt. */
     public boolean isSound() {
         try {
             loaded();

@@ -8,13 +8,22 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/** Loads what opening a log reads: the directory, the ends of all indexes, and the end of the last segment. */
+/**
+ * Loads into the page cache what opening a log will read: the directory, the ends of all indexes, and the end of the
+ * last segment.
+ */
 public final class DirectoryPrefetch implements Prefetch {
 
-    /** Covers the last index page, which need not start at a page of the file system. */
+    /**
+     * How many bytes to prefetch from the end of a sealed segment's index. Two pages, because the last index page may
+     * straddle two pages of the file system.
+     */
     private static final int INDEX_TAIL_BYTES = 2 * IndexPage.PAGE_BYTES;
 
-    /** Covers the last batch at the default {@code max.message.bytes}, and the offset index of a full segment. */
+    /**
+     * How many bytes to prefetch from the end of the active segment's files. This covers the last batch at the default
+     * {@code max.message.bytes}, and the whole offset index of a full segment.
+     */
     private static final int ACTIVE_TAIL_BYTES = 2 << 20;
 
     private final Disk disk;
@@ -27,7 +36,7 @@ public final class DirectoryPrefetch implements Prefetch {
         this.directory = directory;
     }
 
-    /** Each step loads one file. */
+    /** Lists the log's directory in the first step, and then prefetches one file per step. */
     @Override
     public boolean step(int stepBytes, Advice advice) {
         try {
@@ -43,7 +52,8 @@ public final class DirectoryPrefetch implements Prefetch {
             }
             return !remaining.isEmpty();
         } catch (StorageException e) {
-            return false; // the log was deleted or moved, or its own read reports the error
+            // Give up. Either the log was deleted or moved, or the read that follows will report the error.
+            return false;
         }
     }
 

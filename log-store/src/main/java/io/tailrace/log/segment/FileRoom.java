@@ -2,11 +2,11 @@
 package io.tailrace.log.segment;
 
 /**
- * How much space is preallocated after the batches of an active segment. Each new extent and each change of length
- * costs the file system work, so one large piece is cheaper than many small ones. The space holds zeros, and is
- * released when the segment is sealed or idle for a moment.
+ * Decides how much space to preallocate after the last batch of an active segment. Each growth of a file costs the file
+ * system work, so it is cheaper to grow in few large steps. The space is filled with zeros, and is released when the
+ * segment is sealed or briefly idle.
  *
- * @param smallestBytes a smaller preallocation is skipped
+ * @param smallestBytes no space is preallocated if it would be less than this
  * @param largestBytes the maximum preallocation
  */
 public record FileRoom(int smallestBytes, int largestBytes) {

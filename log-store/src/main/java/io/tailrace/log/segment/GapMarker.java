@@ -5,8 +5,9 @@ import io.tailrace.log.disk.Disk;
 import java.nio.file.Path;
 
 /**
- * An empty file that says a segment begins above the end of the one before. Without it, recovery takes such a gap for lost
- * batches, and drops the segment. It becomes durable with the directory, as the segment's own files do.
+ * An empty file that marks an intentional offset gap between a segment and its predecessor. Without it, recovery would
+ * take the gap for lost batches, and drop the segment. It becomes durable when the directory is synced, like the
+ * segment's own files.
  */
 public final class GapMarker {
 
@@ -24,7 +25,7 @@ public final class GapMarker {
                 .close();
     }
 
-    /** Returns true if the file is a marker of a segment that no longer exists. */
+    /** Returns true if the file is the gap marker of a segment that no longer exists. */
     public static boolean isStale(String name, SegmentListing listing) {
         return name.endsWith(SUFFIX) && !listing.has(name.substring(0, name.indexOf('.')) + SegmentFiles.LOG);
     }

@@ -7,12 +7,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An append-only file of fixed-size entries that is not mapped and not held in memory: the newest entries wait in a
- * small buffer until it is full or the segment is sealed, the rest is read through one page that all indexes of a shard
- * share.
+ * An append-only index file of fixed-size entries. It is neither memory-mapped nor held in memory. The newest entries
+ * wait in a small buffer until that is full or the segment is sealed; the others are read through a one-page cache that
+ * all indexes of a shard share.
  *
- * <p>The file is not synced before the segment is sealed: an index is derived from its segment, and rebuilt from it
- * when it is missing, short or wrong. Not mapping it keeps idle partitions free, and a full disk an error instead of a
+ * <p>The file is not synced before the segment is sealed, because an index that is missing, short or wrong is rebuilt
+ * from its segment. Without a mapping, idle partitions cost no memory, and a full disk causes an exception instead of a
  * SIGBUS.
  */
 final class IndexFile {
@@ -123,7 +123,10 @@ final class IndexFile {
         handle.close();
     }
 
-    /** Returns a view of the entries for another thread. It holds a reference to the file. */
+    /**
+     * Returns a snapshot of this index that another thread can read. It holds a reference to the file, and a copy of
+     * the entries that are only in memory.
+     */
     SegmentPrefetch.Index share() {
         ByteBuffer buffer = pending;
         byte[] waiting = buffer == null ? new byte[0] : Arrays.copyOf(buffer.array(), buffer.position());

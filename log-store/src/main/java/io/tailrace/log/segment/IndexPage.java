@@ -6,7 +6,10 @@ import io.tailrace.log.disk.StorageException.Kind;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** A one-page cache of index entries, shared by a shard. It serves the last steps of a binary search. */
+/**
+ * A cache for one page of index entries, which all indexes of a shard share. It saves file reads in the last steps of a
+ * binary search, which fall into the same page.
+ */
 final class IndexPage {
 
     static final int PAGE_BYTES = 4080; // a multiple of both index entry sizes, 8 and 12 bytes

@@ -55,7 +55,10 @@ final class OffsetIndex {
         return Bisection.first(file.count(), entry -> positionAt(entry) > position) - 1;
     }
 
-    /** Returns true if the last entry fits a segment of this size. This cheap test detects a foreign or torn file. */
+    /**
+     * Returns true if the index's last entry points into a segment of this size. This cheap test detects an index that
+     * is torn or belongs to another segment.
+     */
     boolean isPlausible(long segmentBytes) {
         int last = file.count() - 1;
         return last < 0 || (offsetAt(last) >= baseOffset && positionAt(last) > 0 && positionAt(last) < segmentBytes);

@@ -11,15 +11,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * A shard's LRU cache of at most {@code capacity} open files. An idle log holds no file.
  *
- * <p>A pinned {@link Handle} has unsynced bytes and stays open, even beyond the capacity. The kernel reports a failed
- * write-back only to descriptors that were open at the time, so a file is synced through the descriptor that wrote it.
+ * <p>A file with unsynced bytes can be pinned, and then stays open even beyond the capacity. It must be synced through
+ * the descriptor that wrote it, because the kernel reports a failed write-back only to descriptors that were open at
+ * the time.
  */
 public final class OpenFiles {
 
     private final Disk disk;
     private final int capacity;
-    // Separate rings for unpinned and pinned files, so that eviction never skips entries. A sentinel's next is the most
-    // recently used handle, and its previous the least.
+    // The sentinels of two circular lists of open files, one for unpinned and one for pinned files, so that eviction
+    // never has to skip entries. A sentinel's `next` is the most recently used handle, and its `previous` the least.
     private final Handle closeable = new Handle(Path.of(""), 0, "");
     private final Handle kept = new Handle(Path.of(""), 0, "");
     private int open;
@@ -62,8 +63,8 @@ public final class OpenFiles {
     }
 
     /**
-     * One file of the shard, open or closed. It computes its path on demand to save memory, as each segment has four
-     * handles.
+     * A reference to one file of a segment, which the cache opens and closes on demand. It does not store its path, to
+     * save memory, because each segment has four handles.
      */
     public final class Handle {
 
@@ -72,7 +73,7 @@ public final class OpenFiles {
         private final String suffix;
         private @Nullable SharedFile shared;
         private boolean pinned;
-        // A handle is in a ring only while its file is open.
+        // The links in the LRU list. While the file is closed, the handle is in no list, and they point to itself.
         private Handle previous = this;
         private Handle next = this;
 
@@ -95,7 +96,10 @@ public final class OpenFiles {
             return shared != null;
         }
 
-        /** Returns the existing file for reading and writing. It is valid until another handle is used. */
+        /**
+         * Opens the existing file if necessary, and returns it for reading and writing. The result is valid only until
+         * another handle is used, which may evict it.
+         */
         public DiskFile use() {
             return touch(OpenMode.WRITE).file();
         }
@@ -130,7 +134,7 @@ public final class OpenFiles {
             }
         }
 
-        /** Drops the cache's reference, if there is one. */
+        /** Removes the file from the cache of open files. It is closed once its other users have released it too. */
         public void close() {
             SharedFile file = shared;
             if (file != null) {

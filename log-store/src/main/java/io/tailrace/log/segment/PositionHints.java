@@ -5,11 +5,11 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the positions of recent appends and reads. Caught-up consumers and the high watermark ask for exactly these
- * offsets, so they need no index lookup.
+ * Caches the file positions of the offsets at which recent appends began and recent reads ended. Caught-up consumers
+ * and the high watermark ask for exactly these offsets, so they need no index lookup.
  *
- * <p>For a pair (offset, position), batches before the position end at or below the offset, and later batches start at
- * or above it.
+ * <p>For each pair (offset, position), the batches before the position end at or below the offset, and later batches
+ * start at or above it.
  */
 final class PositionHints {
 
@@ -27,7 +27,7 @@ final class PositionHints {
             slots = new long[2 * INITIAL_HINTS];
             pairs = slots;
         } else if (next == 0 && slots.length < 2 * MAX_HINTS) {
-            next = slots.length; // grow when all slots are in use
+            next = slots.length; // all slots are in use, so double the array and continue in its new half
             slots = Arrays.copyOf(slots, 2 * slots.length);
             pairs = slots;
         }
@@ -49,7 +49,7 @@ final class PositionHints {
         return -1;
     }
 
-    /** Returns the greatest cached position at or before {@code offset}, or 0. */
+    /** Returns the highest cached file position whose offset is at most {@code offset}, or 0 if there is none. */
     long floor(long offset) {
         long[] slots = pairs;
         long best = 0;

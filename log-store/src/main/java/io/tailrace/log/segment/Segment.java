@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Segment {
 
-    /** The interval of an index that is rebuilt during a read; Kafka's default. */
+    /** The number of log bytes between the entries of an index that is rebuilt because a read found it corrupt. It is Kafka's default. */
     private static final int REBUILD_INTERVAL_BYTES = 4096;
 
-    private final Workbench bench;
+    private final ShardResources resources;
     private final long baseOffset;
     private final Handle log;
     private final OffsetIndex offsets;
@@ -37,7 +37,7 @@ public final class Segment {
     private boolean exists;
     private long sizeBytes;
 
-    /** The end of the preallocated space. It is at most {@link #sizeBytes} if there is none. */
+    /** The file position at which the preallocated zeros end. If it is not above {@link #sizeBytes}, there are none. */
     private long roomEnd;
 
     private long endOffset;
@@ -47,14 +47,14 @@ public final class Segment {
     private int bytesSinceIndexEntry;
 
     /** Returns a new segment, which has no file yet. */
-    public static Segment create(Workbench bench, Path directory, long baseOffset) {
-        return new Segment(bench, directory, baseOffset, -1, -1, -1, false);
+    public static Segment create(ShardResources resources, Path directory, long baseOffset) {
+        return new Segment(resources, directory, baseOffset, -1, -1, -1, false);
     }
 
     /** Opens an existing segment. Its end offset is unknown until it is scanned or {@link #trust} is called. */
-    public static Segment existing(Workbench bench, SegmentListing listing, long baseOffset) {
+    public static Segment existing(ShardResources resources, SegmentListing listing, long baseOffset) {
         return new Segment(
-                bench,
+                resources,
                 listing.directory(),
                 baseOffset,
                 listing.sizeBytes(baseOffset, SegmentFiles.LOG),
@@ -64,15 +64,15 @@ public final class Segment {
     }
 
     private Segment(
-            Workbench bench,
+            ShardResources resources,
             Path directory,
             long baseOffset,
             long sizeBytes,
             long offsetIndexBytes,
             long timeIndexBytes,
             boolean hasAbortedIndex) {
-        var files = bench.files();
-        this.bench = bench;
+        var files = resources.files();
+        this.resources = resources;
         this.baseOffset = baseOffset;
         this.endOffset = baseOffset;
         this.exists = sizeBytes >= 0;
@@ -81,12 +81,12 @@ public final class Segment {
         this.offsets = new OffsetIndex(
                 baseOffset,
                 files.handle(directory, baseOffset, SegmentFiles.OFFSET_INDEX),
-                bench.indexPage(),
+                resources.indexPage(),
                 offsetIndexBytes);
         this.times = new TimeIndex(
                 baseOffset,
                 files.handle(directory, baseOffset, SegmentFiles.TIME_INDEX),
-                bench.indexPage(),
+                resources.indexPage(),
                 timeIndexBytes);
         this.aborted = new AbortedIndex(
                 files.handle(directory, baseOffset, SegmentFiles.TRANSACTION_INDEX), baseOffset, hasAbortedIndex);
@@ -139,7 +139,7 @@ public final class Segment {
     /** Returns the first batch's timestamp, from which time-based rolling counts, or -1. */
     public long firstTimestampMs() {
         if (firstTimestampMs < 0 && sizeBytes > 0) {
-            BatchCursor cursor = bench.cursor();
+            BatchCursor cursor = resources.cursor();
             cursor.start(log, 0, sizeBytes);
             firstTimestampMs = cursor.next() ? cursor.batch().maxTimestamp() : -1;
         }
@@ -158,7 +158,7 @@ public final class Segment {
         exists = true;
         file.write(buffers, withRoom(buffers, count, sizeBytes + bytes), sizeBytes);
         hints.add(endOffset, sizeBytes);
-        RecordBatchView view = bench.view();
+        RecordBatchView view = resources.view();
         for (int i = 0; i < count; i++) {
             view.over(buffers[i], 0, buffers[i].limit());
             while (view.next()) {
@@ -168,22 +168,26 @@ public final class Segment {
         view.clear();
     }
 
-    /** Adds a buffer of zeros if the write uses up the preallocated space. Returns the new number of buffers. */
+    /**
+     * Extends a write with zeros, to preallocate more space, if the batches go beyond the space that is already
+     * preallocated. Returns the new number of buffers.
+     */
     private int withRoom(ByteBuffer[] buffers, int count, long end) {
         if (end <= roomEnd) {
             return count;
         }
-        roomEnd = bench.room().fileEnd(end);
+        roomEnd = resources.room().fileEnd(end);
         if (roomEnd == end) {
             return count;
         }
-        buffers[count] = bench.zeros((int) (roomEnd - end));
+        buffers[count] = resources.zeros((int) (roomEnd - end));
         return count + 1;
     }
 
     /** Indexes the next batch, and advances the segment's size and end offset. */
     void index(RecordBatchView batch, int indexIntervalBytes) {
-        // Skip the empty batches that compaction leaves.
+        // Ignore the timestamps of the empty batches that compaction leaves, so that a search by time never ends at a
+        // batch without records.
         if (batch.maxTimestamp() > maxTimestampMs && batch.recordCount() > 0) {
             maxTimestampMs = batch.maxTimestamp();
             maxTimestampOffset = batch.lastOffset();
@@ -203,14 +207,13 @@ public final class Segment {
     }
 
     /**
-     * Returns the position of the first batch that ends above {@code offset}, or {@code sizeBytes} if there is none.
-     * The cursor stays on that batch.
+     * Returns the file position of the first batch that ends above {@code offset}, or {@code sizeBytes} if there is
+     * none. It leaves the shard's shared cursor on that batch.
      */
     long positionOf(long offset) {
         return withIndexRepair(() -> find(offset));
     }
 
-    /** Returns true if a batch ends above {@code offset}. */
     boolean hasBatchAbove(long offset) {
         long known = hints.positionOf(offset);
         return (known < 0 ? positionOf(offset) : known) < sizeBytes;
@@ -233,7 +236,7 @@ public final class Segment {
         if (offset >= endOffset) {
             return sizeBytes;
         }
-        BatchCursor cursor = bench.cursor();
+        BatchCursor cursor = resources.cursor();
         long known = hints.positionOf(offset);
         if (known >= 0) {
             cursor.start(log, known, sizeBytes);
@@ -258,14 +261,14 @@ public final class Segment {
         return sizeBytes;
     }
 
-    /** See {@link Segments#range}. The segment must have a batch that ends above {@code offset}. */
+    /** Locates the batches for a read, as in {@link Segments#range}. The segment must have a batch above {@code offset}. */
     @Nullable
     SegmentRange range(long offset, int maxBytes, long toExclusive, boolean atLeastOneBatch) {
         return withIndexRepair(() -> findRange(offset, maxBytes, toExclusive, atLeastOneBatch));
     }
 
     private @Nullable SegmentRange findRange(long offset, int maxBytes, long toExclusive, boolean atLeastOneBatch) {
-        BatchCursor cursor = bench.cursor();
+        BatchCursor cursor = resources.cursor();
         long start = find(offset);
         long firstEnd = cursor.nextPosition();
         long firstOffset = cursor.batch().baseOffset();
@@ -308,16 +311,16 @@ public final class Segment {
         return new SegmentRange(log.share(), start, (int) (end - start), firstOffset, nextOffset);
     }
 
-    /** Returns the first batch that ends above {@code fromOffset} and reaches {@code timestampMs}. */
+    /** Returns the first batch that ends above {@code fromOffset} and has a maximum timestamp of at least {@code timestampMs}. */
     public Optional<BatchHit> firstBatchAtOrAfter(long timestampMs, long fromOffset) {
         return withIndexRepair(() -> findByTime(timestampMs, fromOffset));
     }
 
     private Optional<BatchHit> findByTime(long timestampMs, long fromOffset) {
         int entry = times.below(timestampMs);
-        // All timestamps up to this entry are lower.
+        // Start at the offset of that time index entry, because all records up to it are older than the wanted time.
         long start = find(entry < 0 ? fromOffset : Math.max(fromOffset, times.offsetAt(entry)));
-        BatchCursor cursor = bench.cursor();
+        BatchCursor cursor = resources.cursor();
         cursor.start(log, start, sizeBytes);
         while (cursor.next()) {
             if (cursor.batch().maxTimestamp() >= timestampMs) {
@@ -328,10 +331,13 @@ public final class Segment {
         return Optional.empty();
     }
 
-    /** See {@link Segments#walk}. The visitor must not use this log. */
+    /**
+     * Visits this segment's batches from the first one that ends above {@code fromOffset}. The visitor must not use the
+     * log, because that would move the shared cursor.
+     */
     void walk(long fromOffset, Consumer<RecordBatchView> visitor) {
         long position = positionOf(fromOffset);
-        BatchCursor cursor = bench.cursor();
+        BatchCursor cursor = resources.cursor();
         cursor.start(log, position, sizeBytes);
         while (cursor.next()) {
             visitor.accept(cursor.batch().isControl() ? cursor.wholeBatch() : cursor.batch());
@@ -352,7 +358,7 @@ public final class Segment {
         this.endOffset = endOffset;
     }
 
-    /** Returns the last index entry before {@code recoveryPoint}, where validation starts, or -1. */
+    /** Returns the last offset index entry below {@code recoveryPoint}, where recovery starts to validate; -1 if none. */
     public int trustedEntry(long recoveryPoint) {
         return hasPlausibleIndexes() ? offsets.floorOffset(recoveryPoint - 1) : -1;
     }
@@ -368,10 +374,11 @@ public final class Segment {
     }
 
     /**
-     * Resets the in-memory state to the batch of an index entry, without changing the file. The entry itself is kept,
-     * because indexing its batch again does not recreate it.
+     * Rewinds the segment's size and indexes to the batch that an offset index entry points to, so that it can be
+     * indexed again from there. The segment file is not changed. The entry itself is kept, because indexing its batch
+     * again would not recreate it.
      *
-     * @param entry -1 for the segment's start
+     * @param entry the index entry, or -1 for the segment's start
      */
     void rewind(int entry) {
         hints.clear();
@@ -387,7 +394,6 @@ public final class Segment {
         }
     }
 
-    /** Returns the last offset of the batch at an index entry. */
     long lastOffsetAt(int entry) {
         return offsets.offsetAt(entry);
     }
@@ -398,12 +404,13 @@ public final class Segment {
         long end = endOffset;
         rewind(-1);
         indexUpTo(size, indexIntervalBytes);
-        endOffset = end; // keep the old end: compaction may have removed the last batches
+        // restore the known end offset, which lies beyond the last batch if compaction has removed batches
+        endOffset = end;
     }
 
     /** Indexes the batches in {@code [sizeBytes, toPosition)}. */
     private void indexUpTo(long toPosition, int indexIntervalBytes) {
-        BatchCursor cursor = bench.cursor();
+        BatchCursor cursor = resources.cursor();
         cursor.start(log, sizeBytes, toPosition);
         while (cursor.next()) {
             index(cursor.batch(), indexIntervalBytes);
@@ -415,14 +422,14 @@ public final class Segment {
         return endBefore(positionOf(offset));
     }
 
-    /** Returns the end offset of the last batch before a position, or the base offset. A gap may follow it. */
+    /** Returns the end offset of the last batch before a file position, or the base offset if there is none. */
     private long endBefore(long position) {
         return withIndexRepair(() -> findEndBefore(position));
     }
 
     private long findEndBefore(long position) {
         int entry = offsets.floorPosition(position - 1);
-        BatchCursor cursor = bench.cursor();
+        BatchCursor cursor = resources.cursor();
         cursor.start(log, entry < 0 ? 0 : offsets.positionAt(entry), position);
         long end = baseOffset;
         while (cursor.next()) {
@@ -444,7 +451,9 @@ public final class Segment {
             rewind(position == 0 ? -1 : offsets.floorPosition(position - 1));
             indexUpTo(position, indexIntervalBytes);
             log.use().truncate(position);
-            log.use().sync(); // a power cut could otherwise leave old batches in front of those that are written next
+            // Sync the truncation now. Otherwise a power cut could bring truncated batches back, in front of those that
+            // are written next.
+            log.use().sync();
             roomEnd = 0;
             aborted.truncateTo(end);
         }
@@ -452,7 +461,6 @@ public final class Segment {
         return end;
     }
 
-    /** Creates the empty file if it does not exist. */
     void createFile() {
         if (!exists) {
             log.create();
@@ -469,7 +477,6 @@ public final class Segment {
         return true;
     }
 
-    /** Releases the preallocated space. */
     void releasePreallocation() {
         if (hasRoom()) {
             log.use().truncate(sizeBytes);
@@ -482,7 +489,6 @@ public final class Segment {
         return roomEnd > sizeBytes;
     }
 
-    /** Writes the pending index entries. */
     void flushIndexes() {
         if (exists) {
             offsets.file().flush();

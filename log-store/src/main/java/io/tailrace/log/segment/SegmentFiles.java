@@ -13,7 +13,10 @@ public final class SegmentFiles {
     public static final String TRANSACTION_INDEX = ".txnindex";
     public static final String PRODUCER_SNAPSHOT = ".snapshot";
 
-    /** The suffixes of a segment's files. The log comes last, because renaming it commits a swap. */
+    /**
+     * The suffixes of a segment's files. {@code .log} must come last, because compaction renames the files in this
+     * order, and renaming the log commits the swap.
+     */
     public static final List<String> SUFFIXES = List.of(OFFSET_INDEX, TIME_INDEX, TRANSACTION_INDEX, LOG);
 
     /** The suffix of a file that is scheduled for deletion. */

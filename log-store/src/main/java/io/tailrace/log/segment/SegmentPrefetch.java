@@ -18,17 +18,20 @@ public final class SegmentPrefetch implements Prefetch {
     /** The extra bytes loaded after the last batch, because the read also looks at the next batch's header. */
     private static final int MARGIN_BYTES = 8192;
 
-    /** The most bytes loaded beyond the read's own limit. It bounds the work where index entries are far apart. */
+    /**
+     * The maximum number of bytes to prefetch beyond the read's own size limit. It bounds the work when index entries
+     * are far apart.
+     */
     private static final int MAX_EXTRA_BYTES = 16 << 20;
 
     /**
-     * The number of transaction indexes to load. A read needs that of its segment, and often the next one that has
-     * entries.
+     * The maximum number of transaction indexes to prefetch. A read_committed fetch needs the index of its own segment,
+     * and often the next index that has entries.
      */
     private static final int MAX_ABORTED_INDEXES = 2;
 
     /**
-     * An index of the segment.
+     * A snapshot of one of the segment's indexes, for the prefetching thread.
      *
      * @param file null if all entries are in memory
      * @param pending the entries after those of the file
@@ -43,7 +46,8 @@ public final class SegmentPrefetch implements Prefetch {
             if (file == null || entry >= entriesInFile) {
                 return pending.slice((entry - entriesInFile) * entryBytes, entryBytes);
             }
-            // Read the whole index page, so that the pages that the shard's own search reads are cached.
+            // Read the whole index page and not just the entry, because the shard's own search will read whole pages,
+            // which must then be cached.
             int perPage = IndexPage.PAGE_BYTES / entryBytes;
             ByteBuffer page = ByteBuffer.allocate(IndexPage.PAGE_BYTES);
             file.file().read(page, (long) (entry / perPage) * IndexPage.PAGE_BYTES);
@@ -80,7 +84,10 @@ public final class SegmentPrefetch implements Prefetch {
         }
     }
 
-    /** Returns the pages that {@link Segments#range} needs, or null if the log has no such batch. Reads no file. */
+    /**
+     * Returns a prefetch of the pages that {@link Segments#range} will read, or null if the log has no batch at or
+     * after the offset. Creating it reads no file.
+     */
     public static @Nullable Prefetch ofRead(Segments segments, long offset, int maxBytes, boolean withAborted) {
         List<Segment> all = segments.all();
         for (int i = Math.max(0, segments.floor(offset)); i < all.size(); i++) {
@@ -93,7 +100,10 @@ public final class SegmentPrefetch implements Prefetch {
         return null;
     }
 
-    /** Returns the pages that a search for that time needs, or null if no segment reaches it. Reads no file. */
+    /**
+     * Returns a prefetch of the pages that a search for the timestamp will read, or null if all segments are older.
+     * Creating it reads no file.
+     */
     public static @Nullable Prefetch ofSearch(Segments segments, long timestampMs, long fromOffset) {
         for (Segment segment : segments.all()) {
             if (segment.sizeBytes() > 0
@@ -137,7 +147,7 @@ public final class SegmentPrefetch implements Prefetch {
             locate();
         }
         long bytes = Math.clamp(end - position, 0, stepBytes);
-        if (bytes > 0) { // a length of 0 would advise the whole rest of the file
+        if (bytes > 0) { // skip an empty range, because to the kernel a length of 0 means the whole rest of the file
             log.file().channel().ifPresent(file -> advice.willNeed(file, position, bytes));
         }
         log.file().load(position, bytes);
@@ -158,8 +168,9 @@ public final class SegmentPrefetch implements Prefetch {
     }
 
     /**
-     * Sets the byte range to load from the offset index. A batch starts between two index entries; if it is large, it
-     * ends before the entry after those.
+     * Computes the byte range to prefetch from the offset index. The index is sparse, so the range begins at the entry
+     * before the first offset. It reaches at least to the second entry after the last offset, to cover a large batch
+     * completely.
      */
     private void locate(long firstOffset, long lastOffset) {
         int afterFirst = entryAbove(firstOffset);
@@ -167,7 +178,8 @@ public final class SegmentPrefetch implements Prefetch {
         position = afterFirst == 0 ? 0 : positionAt(afterFirst - 1);
         long last = Math.max(positionAt(afterLast) + maxBytes, positionAt(afterLast + 1)) + MARGIN_BYTES;
         end = Math.min(Math.min(last, position + maxBytes + MAX_EXTRA_BYTES), segmentBytes);
-        // The result is unused: this loads the index pages that a read limited by maxBytes searches by position.
+        // This search runs only for its side effect: it caches the index pages that the read will search to apply
+        // maxBytes.
         Bisection.first(offsets.count(), entry -> positionAt(entry) > end);
     }
 

@@ -12,15 +12,16 @@ import java.nio.ByteBuffer;
  * Validates the batches that a crash may have torn: framing, CRC-32C, increasing offsets, and leader epochs that do not
  * decrease.
  *
- * <p>A crash can bring back valid batches that were truncated. The epochs distinguish them from the batches that
- * replaced them.
+ * <p>The epochs are checked because a crash can bring back truncated batches with a valid CRC. They have a lower epoch
+ * than the batches that replaced them.
  */
 public final class SegmentScan {
 
     private static final int CHUNK_BYTES = 1 << 20;
 
     /**
-     * A larger size counts as corruption. Kafka's clients cannot send such a batch, and it would need too much memory.
+     * A batch that declares a larger size than this counts as corrupt. Kafka's clients cannot send one, and reading it
+     * would take too much memory.
      */
     private static final int MAX_BATCH_BYTES = 256 << 20;
 

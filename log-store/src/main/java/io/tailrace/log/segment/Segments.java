@@ -24,12 +24,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Segments {
 
-    /** The batches of one appended buffer span at most this many offsets; a single batch may span more. */
+    /**
+     * The maximum range of offsets in a buffer of several batches that is passed to {@link #append}. The caller must
+     * split a wider buffer; only a single batch may span more.
+     */
     public static final long BUFFER_OFFSETS = 1 << 29;
 
     private static final long UNKNOWN = -1;
 
-    private final Workbench bench;
+    private final ShardResources resources;
     private final Path directory;
     private final Unsynced unsynced;
     private final Consumer<Path> retired;
@@ -45,13 +48,13 @@ public final class Segments {
      * @param retired receives the files to delete later
      */
     public Segments(
-            Workbench bench,
+            ShardResources resources,
             Path directory,
             List<Segment> segments,
             Unsynced unsynced,
             Consumer<Path> retired,
             long nowMs) {
-        this.bench = bench;
+        this.resources = resources;
         this.directory = directory;
         this.segments = new ArrayList<>(segments);
         this.unsynced = unsynced;
@@ -114,7 +117,7 @@ public final class Segments {
         unsynced.drainTo(files, true);
         try {
             files.forEach(file -> file.file().sync());
-            bench.disk().syncDirectory(directory);
+            resources.disk().syncDirectory(directory);
         } finally {
             files.forEach(SharedFile::release);
         }
@@ -139,7 +142,7 @@ public final class Segments {
             ByteBuffer buffer = buffers.get(i);
             if (mustRoll(buffer, bytes, config, nowMs)) {
                 write(buffers, from, i, bytes, config, pinned);
-                roll(nextBase(bench.view().at(buffer, 0)), nowMs);
+                roll(nextBase(resources.view().at(buffer, 0)), nowMs);
                 from = i;
                 bytes = 0;
             }
@@ -153,7 +156,8 @@ public final class Segments {
             return;
         }
         Segment segment = active();
-        ByteBuffer[] gather = bench.gather(to - from + 1); // one more for the preallocated zeros
+        ByteBuffer[] gather =
+                resources.gather(to - from + 1); // with one spare slot, for the zeros that preallocate space
         for (int i = from; i < to; i++) {
             gather[i - from] = buffers.get(i);
         }
@@ -171,7 +175,7 @@ public final class Segments {
     private boolean mustRoll(ByteBuffer buffer, int stagedBytes, SegmentConfig config, long nowMs) {
         Segment segment = active();
         long size = segment.sizeBytes() + stagedBytes;
-        RecordBatchView batch = bench.view().at(buffer, 0);
+        RecordBatchView batch = resources.view().at(buffer, 0);
         boolean tooWide = batch.lastOffset() - segment.baseOffset() > Integer.MAX_VALUE - BUFFER_OFFSETS;
         if (size == 0) {
             return tooWide && batch.baseOffset() > segment.baseOffset();
@@ -183,9 +187,10 @@ public final class Segments {
     }
 
     /**
-     * Returns the next base offset. A new segment begins where the last one ends, even if the next batch lies higher,
-     * as in a copy of a compacted log. So recovery can distinguish a lost tail from a gap. A gap too wide for an index
-     * entry gets a {@link GapMarker} instead.
+     * Returns the base offset for a new segment that begins with this batch. Normally that is the current end offset,
+     * even if the batch starts higher, as in a replica of a compacted log; recovery can then treat any gap between
+     * segments as lost data. Only if the gap is too wide for an index entry does the segment start at the batch, with a
+     * {@link GapMarker}.
      */
     private long nextBase(RecordBatchView batch) {
         long end = endOffset();
@@ -212,18 +217,22 @@ public final class Segments {
     public void roll(long baseOffset, long nowMs) {
         Segment sealed = active();
         if (baseOffset > sealed.endOffset()) {
-            sealed.createFile(); // create its file even if it is empty, so that the log keeps its start offset
-            GapMarker.create(bench.disk(), directory, sealed.endOffset(), baseOffset);
+            // create the sealed segment's file even if it is empty, because its name may be what records the log start
+            // offset
+            sealed.createFile();
+            GapMarker.create(resources.disk(), directory, sealed.endOffset(), baseOffset);
         }
         sealed.seal();
         sealed.releasePreallocation();
         if (sealed.exists()) {
-            unsynced.file(sealed.log(), true); // recovery trusts the length of a sealed segment
+            // Sync the sealed segment again, now that its preallocated space is cut off, because recovery trusts the
+            // length of a sealed segment.
+            unsynced.file(sealed.log(), true);
             addUnsyncedIndexes(sealed);
             unsynced.directory();
         }
         sealedBytes = sizeBytes();
-        segments.add(Segment.create(bench, directory, baseOffset));
+        segments.add(Segment.create(resources, directory, baseOffset));
         activeSinceMs = nowMs;
     }
 
@@ -246,8 +255,9 @@ public final class Segments {
     }
 
     /**
-     * Writes the transaction indexes that have changed, for the next sync. Call it before writing a producer snapshot,
-     * because recovery replays no marker below a snapshot. That includes markers in the active segment.
+     * Writes the changed transaction indexes, including the active segment's, and marks them for the next sync. Call it
+     * before writing a producer snapshot: recovery replays no abort marker below a snapshot, so it could not rebuild
+     * these entries.
      */
     public void flushChangedAborted() {
         lateAborted.forEach(this::flushAborted);
@@ -307,7 +317,7 @@ public final class Segments {
         sealedBytes = UNKNOWN;
         segments.forEach(this::retire);
         segments.clear();
-        segments.add(Segment.create(bench, directory, offset));
+        segments.add(Segment.create(resources, directory, offset));
     }
 
     /** Drops the oldest segments; never the active one. */
@@ -316,7 +326,8 @@ public final class Segments {
             throw new IllegalArgumentException("the active segment cannot be dropped");
         }
         sealedBytes = UNKNOWN;
-        // After a crash, this file's name may be the only record of the log start offset.
+        // Make sure that the new first segment has a file. After a crash, its name may be the only record of the log
+        // start offset.
         segments.get(count).createFile();
         segments.subList(0, count).forEach(this::retire);
         segments.subList(0, count).clear();
@@ -334,7 +345,7 @@ public final class Segments {
         old.forEach(this::detach);
         exchange.run();
         long first = bases.getFirst();
-        Segment cleaned = Segment.existing(bench, SegmentListing.ofOne(bench.disk(), directory, first), first);
+        Segment cleaned = Segment.existing(resources, SegmentListing.ofOne(resources.disk(), directory, first), first);
         cleaned.trust(endOffset, indexIntervalBytes);
         if (sealedBytes != UNKNOWN) {
             sealedBytes += cleaned.sizeBytes()
@@ -342,7 +353,7 @@ public final class Segments {
         }
         old.clear();
         segments.add(at, cleaned);
-        // Forces a sync, which completes the appends that were waiting for a sync of the replaced files.
+        // Schedule a sync. Appends may be waiting for a sync of the replaced files, which are no longer tracked.
         unsynced.directory();
     }
 
@@ -393,8 +404,8 @@ public final class Segments {
     }
 
     /**
-     * Truncates each file to its segment's size. That must be synced like a write, or a crash could restore the stale
-     * bytes in the middle of the log.
+     * Cuts off any bytes after the last valid batch of each segment, and schedules a sync. Without the sync, a crash
+     * could bring those bytes back in the middle of the log.
      */
     public void trimFiles() {
         for (Segment segment : segments) {
@@ -405,7 +416,7 @@ public final class Segments {
         unsynced.directory();
     }
 
-    /** Returns the current end of the files, for a rollback with {@link #backTo}. */
+    /** Returns the current end of the log's files, to which {@link #backTo} can roll back a failed write. */
     public Mark mark() {
         return new Mark(active(), active().sizeBytes());
     }
@@ -425,7 +436,9 @@ public final class Segments {
         }
     }
 
-    /** See {@link #mark}. */
+    /**
+     * A position in the log's files: the active segment and its size. {@link #backTo} rolls a failed write back to it.
+     */
     public record Mark(Segment active, long sizeBytes) {}
 
     /**
@@ -475,7 +488,7 @@ public final class Segments {
     private boolean retire(Path file) {
         Path target = file.resolveSibling(file.getFileName() + SegmentFiles.DELETED);
         try {
-            bench.disk().rename(file, target);
+            resources.disk().rename(file, target);
         } catch (StorageException e) {
             if (e.kind() == Kind.NOT_FOUND) {
                 return false;

@@ -7,13 +7,20 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** Tracks the files of one log that changed since the last ticket, and whether its directory changed. */
+/**
+ * Tracks which files of one log have changed since they were last handed to a sync, and whether its directory has
+ * changed.
+ */
 public final class Unsynced {
 
     private final List<Handle> files = new ArrayList<>(1);
     private boolean directory;
 
-    /** @param pinned true to keep the file open until it is drained; use it when a sync follows soon */
+    /**
+     * Marks a file as unsynced.
+     *
+     * @param pinned true to keep the file open until it is handed to a sync; use it when that follows soon
+     */
     void file(Handle handle, boolean pinned) {
         if (!files.contains(handle)) {
             forget(handle); // drop an older handle of the same file, left from before the log was reloaded
@@ -43,9 +50,11 @@ public final class Unsynced {
     }
 
     /**
-     * Moves the files to {@code target}, each with a reference that the caller must release.
+     * Hands the unsynced files over to a sync, by moving them to {@code target}. Each has a reference that the caller
+     * must release.
      *
-     * @param isInUse false to close the handles too, because the log is unloaded
+     * @param isInUse false if the log is unloaded, in which case the files are also removed from the cache of open
+     *     files
      */
     public void drainTo(Collection<SharedFile> target, boolean isInUse) {
         for (Handle handle : files) {
@@ -58,7 +67,10 @@ public final class Unsynced {
         clear();
     }
 
-    /** Adds the files to {@code target}, each with a reference. They still count as unsynced. */
+    /**
+     * Adds the unsynced files to {@code target}, each with a reference that the caller must release. Unlike
+     * {@link #drainTo}, it keeps tracking them as unsynced.
+     */
     public void shareWith(Collection<SharedFile> target) {
         files.forEach(handle -> target.add(handle.share()));
     }

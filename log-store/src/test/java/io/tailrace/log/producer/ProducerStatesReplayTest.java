@@ -50,7 +50,7 @@ class ProducerStatesReplayTest {
             recovered.load(
                     ProducerSnapshot.decode(snapshot),
                     snapshotOffset,
-                    ProducerStates.NOBODY,
+                    ProducerStates.NONE_FORGOTTEN,
                     new long[] {0},
                     Batches.TIMESTAMP);
             log.subList(snapshotBatches, log.size()).forEach(bytes -> takeIn(recovered, Batches.view(bytes)));

@@ -95,7 +95,7 @@ class ProducerStatesTest {
         loaded.load(
                 ProducerSnapshot.decode(ProducerSnapshot.encode(states.remembered())),
                 states.endOffset(),
-                ProducerStates.NOBODY,
+                ProducerStates.NONE_FORGOTTEN,
                 LONG_AGO,
                 Batches.TIMESTAMP);
 
@@ -149,14 +149,14 @@ class ProducerStatesTest {
                 .isEqualTo(ACCEPTED);
 
         var loaded = new ProducerStates(ProducerLimits.DEFAULT);
-        loaded.load(List.of(), 0, ProducerStates.ANYBODY, LONG_AGO, Batches.TIMESTAMP);
+        loaded.load(List.of(), 0, ProducerStates.ANY_FORGOTTEN, LONG_AGO, Batches.TIMESTAMP);
         assertThat(checkPage(loaded, Batches.idempotent(PID, 0, 1, 1)))
                 .as("a snapshot does not tell whom it has left out")
                 .isEqualTo(ACCEPTED);
 
         var cut = new ProducerStates(ProducerLimits.DEFAULT);
-        cut.load(List.of(), 10, ProducerStates.NOBODY, LONG_AGO, Batches.TIMESTAMP);
-        cut.sawUpTo(20);
+        cut.load(List.of(), 10, ProducerStates.NONE_FORGOTTEN, LONG_AGO, Batches.TIMESTAMP);
+        cut.observeEndOffset(20);
         assertThat(checkPage(cut, Batches.idempotent(PID, 0, 1, 1)))
                 .as("nobody has seen what is below offset 20")
                 .isEqualTo(ACCEPTED);
@@ -170,7 +170,7 @@ class ProducerStatesTest {
         }
         var loaded = new ProducerStates(ProducerLimits.DEFAULT);
         List<ProducerDescription> snapshot = ProducerSnapshot.decode(ProducerSnapshot.encode(whole.describe()));
-        loaded.load(snapshot, 8, ProducerStates.NOBODY, LONG_AGO, Batches.TIMESTAMP);
+        loaded.load(snapshot, 8, ProducerStates.NONE_FORGOTTEN, LONG_AGO, Batches.TIMESTAMP);
 
         assertThat(checkPage(loaded, Batches.idempotent(PID, 0, 6, 2)))
                 .isEqualTo(new Duplicate(6, 7, Batches.TIMESTAMP + 1));
@@ -201,7 +201,7 @@ class ProducerStatesTest {
                 List.of(new ProducerDescription(
                         PID, (short) 0, Integer.MAX_VALUE - 5, 0, 0, Batches.TIMESTAMP, -1, -1)),
                 1,
-                ProducerStates.NOBODY,
+                ProducerStates.NONE_FORGOTTEN,
                 LONG_AGO,
                 Batches.TIMESTAMP);
 
@@ -414,7 +414,7 @@ class ProducerStatesTest {
 
         var loaded = new ProducerStates(ProducerLimits.DEFAULT);
         var snapshot = ProducerSnapshot.decode(ProducerSnapshot.encode(states.remembered()));
-        loaded.load(snapshot, 1, ProducerStates.NOBODY, states.heardMs(), Batches.TIMESTAMP + day - 1);
+        loaded.load(snapshot, 1, ProducerStates.NONE_FORGOTTEN, states.lastWriteMs(), Batches.TIMESTAMP + day - 1);
         assertThat(loaded.knows(PID)).isTrue();
         assertThat(loaded.expire(Batches.TIMESTAMP + day)).isEqualTo(1);
     }
@@ -429,7 +429,11 @@ class ProducerStatesTest {
 
         var loaded = new ProducerStates(ProducerLimits.DEFAULT);
         loaded.load(
-                ProducerSnapshot.decode(bytes), states.endOffset(), ProducerStates.NOBODY, LONG_AGO, Batches.TIMESTAMP);
+                ProducerSnapshot.decode(bytes),
+                states.endOffset(),
+                ProducerStates.NONE_FORGOTTEN,
+                LONG_AGO,
+                Batches.TIMESTAMP);
 
         assertThat(loaded.describe()).isEqualTo(states.describe());
         assertThat(loaded.firstUnstableOffset()).isEqualTo(103);

@@ -42,7 +42,7 @@ class ShardCheckpointTest {
 
         assertThat(read.sequence()).isEqualTo(99);
         assertThat(read.entries()).singleElement().satisfies(it -> {
-            assertThat(it.log().forgottenUpTo()).isEqualTo(ProducerStates.ANYBODY);
+            assertThat(it.log().forgottenUpTo()).isEqualTo(ProducerStates.ANY_FORGOTTEN);
             assertThat(it.log().cleanedEndOffset()).isEqualTo(60);
             assertThat(it.log().epochs()).containsExactly(new EpochStart(5, 20));
         });

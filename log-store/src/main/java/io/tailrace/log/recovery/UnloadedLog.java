@@ -10,29 +10,29 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The state of an unloaded log that stays in memory, because its files may lack it.
+ * The part of a log's state that stays in memory while the log is unloaded, because its files may not have it yet.
  *
  * @param epochs the leader epoch history
  * @param producers an encoded {@link ProducerSnapshot} at the end of the log
- * @param heardMs the last write time of each producer
+ * @param lastWriteMs the last write time of each producer
  */
-@SuppressWarnings("ArrayRecordComponent") // never compared
-public record RestingLog(LeaderEpochs epochs, byte[] producers, long[] heardMs) {
+@SuppressWarnings("ArrayRecordComponent") // instances are never compared with equals()
+public record UnloadedLog(LeaderEpochs epochs, byte[] producers, long[] lastWriteMs) {
 
     private static final byte[] NO_PRODUCERS =
             ProducerSnapshot.encode(List.of()).array();
 
     private static final long[] NEVER = {};
 
-    /** Returns the summary of a new log. */
-    public static RestingLog empty() {
-        return new RestingLog(new LeaderEpochs(), NO_PRODUCERS, NEVER);
+    /** Returns the state of a new log, which has no epochs and no producers. */
+    public static UnloadedLog empty() {
+        return new UnloadedLog(new LeaderEpochs(), NO_PRODUCERS, NEVER);
     }
 
-    /** Returns the summary of a log that is being unloaded. */
-    public static RestingLog of(LeaderEpochs epochs, ProducerStates producers) {
-        return new RestingLog(
-                epochs, ProducerSnapshot.encode(producers.remembered()).array(), producers.heardMs());
+    /** Captures the state to keep for a log that is being unloaded. */
+    public static UnloadedLog of(LeaderEpochs epochs, ProducerStates producers) {
+        return new UnloadedLog(
+                epochs, ProducerSnapshot.encode(producers.remembered()).array(), producers.lastWriteMs());
     }
 
     /** Returns the producers, without those that have expired by {@code nowMs}. */
@@ -40,7 +40,7 @@ public record RestingLog(LeaderEpochs epochs, byte[] producers, long[] heardMs) 
         ProducerStates restored = new ProducerStates(limits);
         try {
             restored.load(
-                    ProducerSnapshot.decode(ByteBuffer.wrap(producers)), endOffset, forgottenUpTo, heardMs, nowMs);
+                    ProducerSnapshot.decode(ByteBuffer.wrap(producers)), endOffset, forgottenUpTo, lastWriteMs, nowMs);
         } catch (CorruptSnapshotException e) {
             throw new IllegalStateException("the in-memory producer snapshot is corrupt", e);
         }

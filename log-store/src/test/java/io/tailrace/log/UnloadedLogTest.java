@@ -28,7 +28,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 
 /** An unused log leaves the memory, and comes back. */
-class RestingLogTest {
+class UnloadedLogTest {
 
     private static final TopicPartition T0 = new TopicPartition("t", 0);
     private static final Uuid ID = new Uuid(1, 2);

@@ -6,7 +6,7 @@ import io.tailrace.protocol.record.RecordBatchView;
 import java.nio.ByteBuffer;
 
 /** The open files and scratch buffers of a shard. Its logs can share them because they run on one thread. */
-public final class Workbench {
+public final class ShardResources {
 
     private static final int INITIAL_GATHER = 64;
 
@@ -18,7 +18,7 @@ public final class Workbench {
     private ByteBuffer[] gather = new ByteBuffer[INITIAL_GATHER];
     private ByteBuffer zeros = ByteBuffer.allocateDirect(0);
 
-    public Workbench(OpenFiles files, FileRoom room) {
+    public ShardResources(OpenFiles files, FileRoom room) {
         this.files = files;
         this.room = room;
     }
@@ -39,7 +39,10 @@ public final class Workbench {
         return cursor;
     }
 
-    /** Returns the shared view. Do not call code that also uses it while iterating. */
+    /**
+     * Returns the batch view that all logs of the shard share. While iterating with it, do not call other code that
+     * uses it.
+     */
     public RecordBatchView view() {
         return view;
     }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Files that are longer than their logs, and when they are not. */
-class FileRoomsTest {
+class PreallocatedLogsTest {
 
     private static final TopicPartition T0 = new TopicPartition("t", 0);
     private static final int MOST = 256;

@@ -4,15 +4,20 @@ package io.tailrace.log;
 import io.tailrace.log.recovery.LoadedLog;
 import io.tailrace.log.segment.Segments;
 
-/** Removes records from a log: at the end where the leader's history differs, and at the start where they have expired. */
-record LogCut(LogState state, Staging staging) {
+/**
+ * Removes records from a log. It truncates the end when the log diverges from the leader's, and deletes the start when
+ * records expire.
+ */
+record LogTruncation(LogState state, Staging staging) {
 
-    /** See {@link PartitionLog#truncateTo}. */
+    /**
+     * Implements {@link PartitionLog#truncateTo}: removes the batch that contains {@code offset} and all later ones.
+     */
     long truncateTo(long offset) {
         if (offset >= state.logEndOffset()) {
             LoadedLog loaded = state.loaded();
             loaded.epochs().truncateFromEnd(offset);
-            state.tickets().epochsCut(loaded.epochs());
+            state.tickets().epochsTruncated(loaded.epochs());
             return state.logEndOffset();
         }
         staging.requireEmpty();
@@ -20,31 +25,33 @@ record LogCut(LogState state, Staging staging) {
         long end = loaded.segments().endIfTruncatedTo(offset);
         if (end < state.logStartOffset()) {
             truncateFullyAndStartAt(
-                    state.logStartOffset()); // even the batch that contains the log start offset is removed
+                    // the truncation also removes the batch that contains the log start offset, so nothing remains
+                    state.logStartOffset());
             return state.logStartOffset();
         }
-        state.tickets().beforeCut(loaded, end, state.logStartOffset());
+        state.tickets().beforeTruncation(loaded, end, state.logStartOffset());
         cut(loaded, loaded.segments().truncateTo(offset, state.config().segments()));
         return state.logEndOffset();
     }
 
-    /** See {@link PartitionLog#truncateFullyAndStartAt}. */
+    /** Implements {@link PartitionLog#truncateFullyAndStartAt}: empties the log and restarts it at {@code offset}. */
     void truncateFullyAndStartAt(long offset) {
         staging.requireEmpty();
         LoadedLog loaded = state.loaded();
-        state.tickets().beforeCut(loaded, 0, offset);
+        state.tickets().beforeTruncation(loaded, 0, offset);
         loaded.segments().restartAt(offset);
         loaded.epochs().clear();
         state.startAt(offset);
-        state.files().removeSnapshots(any -> true); // the snapshots describe a history that no longer applies
+        // delete all producer snapshots, because they describe the removed records
+        state.files().removeSnapshots(any -> true);
         cut(loaded, offset);
-        state.syncs().syncedTo(offset); // no data below this offset can be lost
+        state.syncs().syncedTo(offset); // the empty log has no unsynced records below its new start
     }
 
     private void cut(LoadedLog loaded, long endOffset) {
         state.endAt(endOffset);
         loaded.epochs().truncateFromEnd(endOffset);
-        state.tickets().epochsCut(loaded.epochs());
+        state.tickets().epochsTruncated(loaded.epochs());
         state.syncs().truncatedTo(endOffset);
         state.cleaning().cutTo(endOffset);
         state.files().removeSnapshots(offset -> offset > endOffset);
@@ -54,7 +61,7 @@ record LogCut(LogState state, Staging staging) {
         state.reload(loaded.epochs()); // rebuilds the producer state from the remaining batches
     }
 
-    /** See {@link PartitionLog#advanceLogStart}. */
+    /** Implements {@link PartitionLog#advanceLogStart}: raises the log start offset. */
     void advanceLogStart(long offset) {
         if (offset > state.logEndOffset()) {
             throw new IllegalArgumentException("log start " + offset + " above the log end " + state.logEndOffset());
@@ -69,7 +76,9 @@ record LogCut(LogState state, Staging staging) {
         }
     }
 
-    /** See {@link PartitionLog#deleteOldSegments}. */
+    /**
+     * Implements {@link PartitionLog#deleteOldSegments}: applies retention, and returns the number of deleted segments.
+     */
     int deleteOldSegments(LogConfig.RetentionConfig retention, long nowMs, long highWatermark) {
         staging.requireEmpty();
         Segments segments = state.loaded().segments();

@@ -18,7 +18,7 @@ import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
 /** What is left of a log that was cut, after a stop of any kind. */
-class LogCutTest {
+class LogTruncationTest {
 
     private static final TopicPartition T0 = new TopicPartition("t", 0);
     private static final Path ROOT = Path.of("/data");

@@ -6,21 +6,23 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The logs with preallocated space after their batches. Idle logs release that space, because other programs read these files
- * too.
+ * Tracks the logs whose active segment has preallocated zeros after its last batch. The zeros are truncated once a log
+ * is idle, because other programs read segment files too.
  */
-final class FileRooms {
+final class PreallocatedLogs {
 
     private static final long NOT_CHECKED = -1;
 
-    /** The end offset of each log at the last check. */
+    /** The end offset of each log at the previous {@link #sweep}. A log is idle if that offset has not changed. */
     private final Map<PartitionLog, Long> ends = new HashMap<>();
 
     void made(PartitionLog log) {
         ends.putIfAbsent(log, NOT_CHECKED);
     }
 
-    /** Returns the logs whose space the next {@link #sweep} releases, unless they are written before. */
+    /**
+     * Returns the logs whose preallocated space the next {@link #sweep} will release, unless they are written before.
+     */
     Stream<PartitionLog> idle() {
         return ends.entrySet().stream()
                 .filter(entry -> entry.getKey().isOnline() && entry.getKey().isInMemory())
