@@ -73,8 +73,11 @@ class SimulationTest {
         "41, a transaction of protocol 1 stays open after a new epoch on the same coordinator",
         "52, a transaction of protocol 2 stays open after a new epoch on the same coordinator",
         "46, a crash loses the index entry of an aborted transaction",
+        "440, a new producer epoch does not count as progress under overload",
         "553, the controller stops deciding after it has won a second election in a row",
+        "661, a damaged replica that returns last makes the others truncate",
         "768, a group member gets the error of a fenced transaction marker",
+        "2820, a fetched offset does not count as progress under overload",
     })
     void passesASeedThatOnceFailed(long seed, String fault) {
         Report report = SIMULATOR.run(Scenario.of(seed), directory);

@@ -260,6 +260,7 @@ final class TransactionalProducer {
     private Future<?> checkOffset() {
         long beganMs = workload.nowMs() + 1; // the commit before it has ended
         return client.committedOffset(group, SOURCE).onSuccess(offset -> {
+            workload.onStep(activity);
             workload.add(new Operation.Committed(group, SOURCE, offset, beganMs));
             if (abortedOffsets.contains(offset)) {
                 workload.scheduler().violation("group " + group + " has the aborted offset " + offset);
