@@ -107,8 +107,7 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
 
     /** Returns the broker epoch of this process, or -1 while the metadata does not contain its registration yet. */
     public long brokerEpoch() {
-        BrokerImage self = image.brokers().get(nodeId);
-        return self != null && self.incarnationId().equals(incarnationId) ? self.epoch() : -1;
+        return image.brokerEpoch(nodeId, incarnationId);
     }
 
     /** Returns the partitions that belong on this node but failed to open. */
@@ -355,7 +354,7 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         if (brokerEpoch() < 0) {
             return;
         }
-        if (isNamedIn(before)) {
+        if (before.brokerEpoch(nodeId, incarnationId) >= 0) {
             topics.forEach(topic -> topic.forEachPartition((index, old, now) -> {
                 if (now != null) {
                     openFollower(Objects.requireNonNull(topic.now()), now, effects);
@@ -378,11 +377,6 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
 
     private static TopicIdPartition key(TopicImage topic, PartitionImage partition) {
         return new TopicIdPartition(topic.id(), new TopicPartition(topic.name(), partition.index()));
-    }
-
-    private boolean isNamedIn(ClusterImage any) {
-        BrokerImage self = any.brokers().get(nodeId);
-        return self != null && self.incarnationId().equals(incarnationId);
     }
 
     private void open(TopicIdPartition partition, boolean mayCreate, List<RoleEffect> effects) {

@@ -2,6 +2,8 @@
 package io.tailrace.broker.simulation;
 
 import io.tailrace.broker.simulation.platform.Replaces;
+import io.tailrace.cluster.metadata.BrokerImage;
+import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.replication.FetchAnswer;
@@ -146,9 +148,12 @@ public final class PlantedMistakes {
                 : request.previousBrokerEpoch();
     }
 
-    @Replaces(value = Uuid.class, in = "ReplicaRoles.brokerEpoch")
-    public static boolean equals(Uuid registeredIncarnation, Object ownIncarnation) {
-        return planted == Mistake.LEADERSHIP_BEFORE_REGISTRATION || registeredIncarnation.equals(ownIncarnation);
+    @Replaces(value = ClusterImage.class, in = "ReplicaRoles")
+    public static long brokerEpoch(ClusterImage image, int nodeId, Uuid incarnationId) {
+        BrokerImage registered = image.brokers().get(nodeId);
+        return planted == Mistake.LEADERSHIP_BEFORE_REGISTRATION && registered != null
+                ? registered.epoch()
+                : image.brokerEpoch(nodeId, incarnationId);
     }
 
     @Replaces(value = ReplicaRoles.class, in = "ReplicaRoles.deleteIfMoved")
