@@ -25,6 +25,9 @@ import org.apache.kafka.common.protocol.Errors;
  *
  * <p>The broker epochs in the request (KIP-903) keep out a replica that has restarted since its last fetch, as it may
  * have lost records.
+ *
+ * <p>Rejecting a new member raises the partition epoch. This fences delayed copies of the request, so the leader can stop
+ * waiting for that replica, which may never return.
  */
 final class IsrChanges {
 
@@ -70,6 +73,9 @@ final class IsrChanges {
         PartitionImage before = found.get();
         Optional<Outcome> defect = epochDefect(leader, change, before).or(() -> isrDefect(change, before, image));
         if (defect.isPresent()) {
+            if (defect.get().error() == Errors.INELIGIBLE_REPLICA && addsIneligible(change, before, image)) {
+                draft.emitEach(List.of(new PartitionChanged(topic.get().id(), before.after(before))));
+            }
             return defect.get();
         }
         List<Integer> wanted = change.isr().stream().map(IsrMember::nodeId).toList();
@@ -120,10 +126,7 @@ final class IsrChanges {
                             + now.leader() + ".");
         }
         for (IsrMember member : change.isr()) {
-            BrokerImage broker = image.brokers().get(member.nodeId());
-            if (broker == null
-                    || !broker.active()
-                    || (member.brokerEpoch() >= 0 && member.brokerEpoch() != broker.epoch())) {
+            if (!isEligible(member, image)) {
                 return refused(
                         Errors.INELIGIBLE_REPLICA,
                         "Node " + member.nodeId() + " with broker epoch " + member.brokerEpoch()
@@ -131,6 +134,17 @@ final class IsrChanges {
             }
         }
         return Optional.empty();
+    }
+
+    private static boolean addsIneligible(IsrChange change, PartitionImage now, ClusterImage image) {
+        return change.isr().stream().anyMatch(it -> !now.isr().contains(it.nodeId()) && !isEligible(it, image));
+    }
+
+    private static boolean isEligible(IsrMember member, ClusterImage image) {
+        BrokerImage broker = image.brokers().get(member.nodeId());
+        return broker != null
+                && broker.active()
+                && (member.brokerEpoch() < 0 || member.brokerEpoch() == broker.epoch());
     }
 
     private static Optional<Outcome> refused(Errors error, String message) {

@@ -21,6 +21,9 @@ final class InSyncReplicas {
     private final List<Integer> committed;
     private @Nullable List<Integer> proposed;
 
+    /** The broker epoch in which the replica that the pending proposal adds has caught up. */
+    private long joiningBrokerEpoch = -1;
+
     private final List<Integer> late;
 
     /**
@@ -80,7 +83,16 @@ final class InSyncReplicas {
         proposedLate = List.of();
     }
 
-    void proposeWith(int nodeId) {
+    boolean isJoining(int nodeId) {
+        return isInMaximalIsr(nodeId) && !committed.contains(nodeId);
+    }
+
+    long joiningBrokerEpoch() {
+        return joiningBrokerEpoch;
+    }
+
+    void proposeWith(int nodeId, long brokerEpoch) {
+        joiningBrokerEpoch = brokerEpoch;
         proposed = Stream.concat(committed.stream(), Stream.of(nodeId)).toList();
     }
 

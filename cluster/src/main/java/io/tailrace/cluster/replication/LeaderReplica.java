@@ -304,7 +304,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         follower.fetched(fetched, nowMs);
         List<LeaderEffect<T>> effects = new ArrayList<>();
         if (mayJoin(fetched.nodeId(), follower)) {
-            inSync.proposeWith(fetched.nodeId());
+            inSync.proposeWith(fetched.nodeId(), follower.brokerEpoch());
             effects.add(proposal());
         }
         advance(effects, nowMs);
@@ -424,6 +424,9 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
 
     private long brokerEpoch(int node) {
         FollowerProgress follower = followers.get(node);
+        if (inSync.isJoining(node) && !hasSyncedCommitted(node, follower)) {
+            return inSync.joiningBrokerEpoch(); // a later start may have lost records, and must be rejected
+        }
         return follower == null || follower.brokerEpoch() < 0
                 ? replicas.brokerEpochs().getOrDefault(node, -1L)
                 : follower.brokerEpoch();
@@ -441,7 +444,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             case NONE -> {} // the change arrives with the next image
             case INELIGIBLE_REPLICA -> {
                 if (proposalLost) {
-                    proposalUnsent = true; // this attempt was rejected, but an earlier one may still arrive
+                    proposalUnsent = true; // an earlier attempt may arrive until the partition epoch grows
                 } else {
                     inSync.drop(); // the proposal is definitely rejected, so it no longer counts
                     advance(effects, nowMs);

@@ -275,6 +275,25 @@ class LeaderFollowersTest {
         assertThat(step(new AlterIsrAnswered<>(EPOCH, 0, Errors.INELIGIBLE_REPLICA)))
                 .isEmpty();
         assertThat(leader.highWatermark()).isEqualTo(10);
+
+        step(new ReplicasChanged<>(set(1, List.of(1), Map.of(1, 10L)))); // the rejection raised the partition epoch
+        assertThat(leader.highWatermark()).isEqualTo(15);
+    }
+
+    @Test
+    void proposesARestartedFollowerOnlyWhenItHasCaughtUpAgain() {
+        elect(0, List.of(1), 10);
+        fetch(2, 10);
+        step(new AlterIsrAnswered<>(EPOCH, 0, Errors.REQUEST_TIMED_OUT));
+        step(new ReplicasChanged<>(set(0, List.of(1), Map.of(1, 10L, 2, 21L))));
+
+        step(new FollowerFetched<>(2, 21, EPOCH, 0, 10, 0));
+        assertThat(step(new Ticked<>(10))).containsExactly(alter(0, 1, 2)); // with broker epoch 20
+
+        step(new AlterIsrAnswered<>(EPOCH, 0, Errors.INELIGIBLE_REPLICA));
+        step(new FollowerFetched<>(2, 21, EPOCH, 10, 10, 0));
+        assertThat(step(new Ticked<>(10)))
+                .containsExactly(new AlterIsr<>(EPOCH, 0, List.of(new InSyncReplica(1, 10), new InSyncReplica(2, 21))));
     }
 
     @Test

@@ -326,6 +326,16 @@ class ManyNodesTest {
     }
 
     @Test
+    void fencesDelayedCopiesOfAnExpansionThatItHasRejected() {
+        harness.place(1, 2, 3, 1);
+        fence(3);
+        IsrChange expansion = harness.inSync(new Integer[] {2, 1, 3});
+        assertThat(harness.alter(2, expansion).outcome().error()).isEqualTo(Errors.INELIGIBLE_REPLICA);
+        beat(3);
+        assertThat(harness.alter(2, expansion).outcome().error()).isEqualTo(Errors.INVALID_UPDATE_VERSION);
+    }
+
+    @Test
     void trustsAReplicaThatLeftTheIsrWhenNothingCouldBeCommittedWithoutIt() {
         harness.place(2, 2, 3, 1);
         fence(3);
