@@ -144,12 +144,13 @@ final class FollowerProgress {
     }
 
     /**
-     * Returns true if the follower lacks records that are older than {@code lagMs}. This is more lenient than
-     * {@link #isCaughtUp}: under steady load, a healthy follower may always be several responses behind, although it
-     * gets every record a moment after it was written.
+     * Returns true if the follower lacks records that are older than {@code lagMs}, or has reported no sync for that
+     * long. This is more lenient than {@link #isCaughtUp}: under steady load, a healthy follower may always be several
+     * responses behind, although it gets every record a moment after it was written.
      */
     boolean isLagging(long leaderEndOffset, long nowMs, long lagMs) {
-        return !isCaughtUp(leaderEndOffset, nowMs, lagMs) && nowMs - reachedMarkMs > lagMs;
+        return isSyncOverdue(nowMs, lagMs)
+                || (!isCaughtUp(leaderEndOffset, nowMs, lagMs) && nowMs - reachedMarkMs > lagMs);
     }
 
     String describeLag(long leaderEndOffset, long nowMs, long lagMs) {

@@ -84,6 +84,20 @@ class UnsyncedFollowersTest {
         assertThat(leader.highWatermark()).isEqualTo(10);
     }
 
+    /** The records of a topic without syncs keep a follower fetching while its sync hangs. */
+    @Test
+    void aFollowerThatKeepsFetchingButNeverSyncsLeavesTheIsr() {
+        elect(replicas(0, ALL, 1, NONE));
+        fetch(3, 10, 10);
+        for (long nowMs = 0; nowMs <= 30_000; nowMs += 1_000) {
+            leader.step(new LeaderEvent.FollowerFetched<>(2, 7, 0, 10, 10, 0, null, 4), nowMs);
+        }
+
+        List<LeaderEffect.InSyncReplica> remaining =
+                List.of(new LeaderEffect.InSyncReplica(1, 7), new LeaderEffect.InSyncReplica(3, 7));
+        assertThat(leader.step(new LeaderEvent.Ticked<>(10), 30_001)).containsExactly(new AlterIsr<>(0, 0, remaining));
+    }
+
     private static ReplicaSet replicas(int partitionEpoch, List<Integer> isr, int minInSync, List<Integer> late) {
         // Node 2 is out of sync only when it is fenced.
         Map<Integer, Long> active = isr.contains(2) ? Map.of(1, 7L, 2, 7L, 3, 7L) : Map.of(1, 7L, 3, 7L);
