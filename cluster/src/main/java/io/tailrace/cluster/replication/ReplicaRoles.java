@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides which logs a node opens, leads, follows and deletes as the metadata changes.
  *
- * <p><b>Opening.</b> A partition that the node is to follow is opened at once. One that it leads waits for the first request, so
+ * <p><b>Opening.</b> A partition that the node is to follow is opened at once. One that it leads usually waits for the first request, so
  * an image with ten thousand new partitions costs nothing. If no other node has a replica, it is closed again when it is idle. A
  * log is created for a follower or for a write, never for a consumer's read. A log that cannot be opened is tried again with each
  * {@link RoleEvent.Ticked}.
@@ -215,7 +215,7 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
                 defaultsChanged || !nodes.isEmpty() ? List.copyOf(open.keySet()) : openOf(topics);
         affected.forEach(partition -> updatePartition(partition, before, nodes, defaultsChanged, effects));
         deleteLogs(before, topics, nodes.contains(nodeId), effects);
-        openFollowers(before, topics, effects);
+        openAtOnce(before, topics, effects);
     }
 
     /** Returns the nodes whose registration was added, removed or changed. */
@@ -264,7 +264,7 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         } else if (logs.isCorrupt(partition) && mayBeRecopied(partition, before)) {
             close(partition, Errors.NOT_LEADER_OR_FOLLOWER, effects);
             effects.add(new RoleEffect.Delete(partition, Reason.CORRUPT));
-            corruptDeleted.add(partition); // openFollowers reopens it
+            corruptDeleted.add(partition); // openAtOnce reopens it
         } else {
             TopicImage old = before.topics().get(topic.name());
             boolean settingsChanged =
@@ -349,25 +349,30 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         }
     }
 
-    /** Opens followed partitions at once, because no request would open them. */
-    private void openFollowers(ClusterImage before, List<TopicDifference> topics, List<RoleEffect> effects) {
+    /**
+     * Opens followed partitions, because no request would open them. Also opens those in which this node is the only
+     * in-sync replica of several: its log may be lost, and readers must wait until it has been compared with the others.
+     */
+    private void openAtOnce(ClusterImage before, List<TopicDifference> topics, List<RoleEffect> effects) {
         if (brokerEpoch() < 0) {
             return;
         }
         if (before.brokerEpoch(nodeId, incarnationId) >= 0) {
             topics.forEach(topic -> topic.forEachPartition((index, old, now) -> {
                 if (now != null) {
-                    openFollower(Objects.requireNonNull(topic.now()), now, effects);
+                    openIfUrgent(Objects.requireNonNull(topic.now()), now, effects);
                 }
             }));
         } else {
             image.topics().values().forEach(topic -> topic.partitions()
-                    .forEach(partition -> openFollower(topic, partition, effects)));
+                    .forEach(partition -> openIfUrgent(topic, partition, effects)));
         }
     }
 
-    private void openFollower(TopicImage topic, PartitionImage partition, List<RoleEffect> effects) {
-        if (partition.leader() != nodeId && isHere(partition)) {
+    private void openIfUrgent(TopicImage topic, PartitionImage partition, List<RoleEffect> effects) {
+        boolean isAloneInSync =
+                partition.isr().size() == 1 && partition.replicas().size() > 1;
+        if ((partition.leader() != nodeId || isAloneInSync) && isHere(partition)) {
             TopicIdPartition key = key(topic, partition);
             if (isMine.test(key.topicPartition()) && !open.containsKey(key)) {
                 open(key, true, effects);

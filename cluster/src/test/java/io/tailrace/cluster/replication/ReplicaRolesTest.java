@@ -103,6 +103,12 @@ class ReplicaRolesTest {
         assertThat(roles.absence(T, 4)).isEqualTo(Errors.UNKNOWN_LEADER_EPOCH);
     }
 
+    /** Its log may be lost, and a reader must not take the partition for empty. */
+    @Test
+    void opensAtOnceWhatItIsToLeadAsTheOnlyInSyncReplica() {
+        assertThat(image(partition(1, 3, List.of(1)), ALL)).startsWith(open(false));
+    }
+
     @Test
     void opensALogThatIsThereForAReader() {
         stored.put(NAME, T.topicId());
@@ -451,17 +457,7 @@ class ReplicaRolesTest {
 
     /** An image in which the partition's in-sync replicas are fewer than its replicas. */
     private List<RoleEffect> image(PartitionImage isr, List<Integer> replicas) {
-        return image(new PartitionImage(
-                0,
-                replicas,
-                isr.isr(),
-                List.of(),
-                List.of(),
-                List.of(),
-                List.of(),
-                isr.leader(),
-                isr.leaderEpoch(),
-                isr.partitionEpoch()));
+        return image(isr.withReplicas(replicas, List.of(), List.of()));
     }
 
     private List<RoleEffect> image(PartitionImage partition) {
