@@ -27,6 +27,7 @@ final class Host {
     private SimNode node;
     private boolean isRetired;
     private boolean mayFail;
+    private long fencedUntilMs;
 
     Host(SimCluster cluster, int id, Path metadataDirectory) {
         this.cluster = cluster;
@@ -77,6 +78,15 @@ final class Host {
     /** Declares that an injected fault may make this node stop by itself. */
     void expectFailure() {
         mayFail = true;
+    }
+
+    /** Keeps the node fenced although it runs, as a slow start does. */
+    void stayFencedFor(long durationMs) {
+        fencedUntilMs = cluster.scheduler.nowMs() + durationMs;
+    }
+
+    boolean staysFenced() {
+        return cluster.scheduler.nowMs() < fencedUntilMs;
     }
 
     /** Starts the node, unless it is up. */

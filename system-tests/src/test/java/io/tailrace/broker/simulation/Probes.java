@@ -3,6 +3,7 @@ package io.tailrace.broker.simulation;
 
 import io.tailrace.broker.controller.CleanShutdown;
 import io.tailrace.broker.simulation.platform.Replaces;
+import io.tailrace.cluster.metadata.ControllerRequest.BrokerHeartbeat;
 import io.tailrace.cluster.replication.FollowerEffect;
 import io.tailrace.log.LogConfig;
 import io.tailrace.log.LogFailure;
@@ -19,12 +20,14 @@ import org.apache.kafka.common.Uuid;
 /** Intercepts calls of the shards, and reports them to the {@link Oracle}. */
 public final class Probes {
 
+    private static SimCluster cluster;
     private static Oracle oracle;
 
     private Probes() {}
 
-    static void reportTo(Oracle newOracle) {
-        oracle = newOracle;
+    static void attachTo(SimCluster newCluster) {
+        cluster = newCluster;
+        oracle = cluster.oracle;
     }
 
     @Replaces(value = ShardLog.class, in = "HostedPartitions")
@@ -87,5 +90,11 @@ public final class Probes {
     @Replaces(value = JournalPolicy.class, in = "Journal")
     public static int fileBytes(JournalPolicy policy) {
         return Math.min(policy.fileBytes(), 512 << 10);
+    }
+
+    @Replaces(value = BrokerHeartbeat.class, in = "NodeHeartbeats")
+    public static boolean wantFence(BrokerHeartbeat heartbeat) {
+        return heartbeat.wantFence()
+                || cluster.host(heartbeat.nodeId()).orElseThrow().staysFenced();
     }
 }

@@ -18,6 +18,8 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
         DAMAGED_TAIL,
         /** All nodes lose power, and the one that returns last has lost its logs. */
         LOST_LOGS,
+        /** As {@link #LOST_LOGS}, and the other nodes have registered but are still fenced when that one is elected. */
+        SLOW_PEERS,
         /** As {@link #FAULTS}, with tiered topics and a faulty remote store. */
         TIERED,
         /** The remote store of tiered topics hangs. There is no other fault. */

@@ -43,7 +43,7 @@ public final class Simulation {
         this.cluster = new SimCluster(scheduler, Plan.of(scenario, scheduler.newRandom()), directory);
         this.workload = new Workload(cluster);
         this.operator = new Operator(cluster);
-        Probes.reportTo(cluster.oracle);
+        Probes.attachTo(cluster);
         PlantedMistakes.plant(cluster);
     }
 
@@ -77,7 +77,7 @@ public final class Simulation {
         switch (scenario.kind()) {
             case FAULTS -> injectFaults(scenario.durationMs());
             case OVERLOAD -> overload(scenario.durationMs());
-            case DAMAGED_TAIL, LOST_LOGS -> damageTheLastToReturn(scenario);
+            case DAMAGED_TAIL, LOST_LOGS, SLOW_PEERS -> damageTheLastToReturn(scenario);
             case TIERED -> injectStoreFaults(scenario.durationMs());
             case HANGING_STORE -> hangStore(scenario.durationMs());
         }
@@ -109,7 +109,7 @@ public final class Simulation {
         new JournalFiles(disk, Host.LOG_DIRECTORY).list().forEach(disk::delete); // they would restore small batches
         for (TopicPartition partition : Plan.partitions(Plan.EVENTS)) {
             Path directory = Host.LOG_DIRECTORY.resolve(partition.toString());
-            if (scenario.kind() == Scenario.Kind.LOST_LOGS) {
+            if (scenario.kind() != Scenario.Kind.DAMAGED_TAIL) {
                 disk.list(directory).forEach(file -> disk.delete(directory.resolve(file)));
                 disk.delete(directory);
             } else {
@@ -119,7 +119,12 @@ public final class Simulation {
                         .forEach(segment -> disk.flipBit(segment, 8 * disk.size(segment) - 1));
             }
         }
-        cluster.hosts().stream().filter(host -> !host.equals(last)).forEach(Host::start);
+        for (Host peer : cluster.hosts().subList(0, Plan.FOUNDERS - 1)) {
+            if (scenario.kind() == Scenario.Kind.SLOW_PEERS) {
+                peer.stayFencedFor(7_000);
+            }
+            peer.start();
+        }
         scheduler.runFor(4_000);
         last.start();
     }

@@ -59,7 +59,7 @@ class SimulationTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"DAMAGED_TAIL", "LOST_LOGS"})
+    @EnumSource(names = {"DAMAGED_TAIL", "LOST_LOGS", "SLOW_PEERS"})
     void aDamagedReplicaThatReturnsLastHandsOverToACompleteOne(Scenario.Kind kind) {
         Report report = SIMULATOR.run(new Scenario(kind, 1, 5_000, Mistake.NONE), directory);
 

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * followers would then truncate acknowledged records.
  *
  * <p>So a node that is elected as the only in-sync replica, and has not been in sync since it started, first compares
- * its log with those of the active replicas. If another replica has all of its records and more, the node adds that
+ * its log with those of the other replicas. If another replica has all of its records and more, the node adds that
  * replica to the ISR and then leaves the ISR itself. This is safe even if nothing was lost, because the successor has
  * every record of this node. A log that has diverged is never preferred, because its records may be uncommitted even if
  * their epoch is higher.
@@ -56,6 +56,12 @@ final class LogComparisons {
      * own. After that it leads anyway, because nodes of earlier releases never respond.
      */
     private static final long MAX_WAIT_MS = 20_000;
+
+    /**
+     * How long a new leader also asks fenced replicas. A node is fenced from its registration until it has started, so
+     * after a power cut the only complete replica may become active a moment later.
+     */
+    private static final long MAX_FENCED_WAIT_MS = 5_000;
 
     /**
      * How long a new leader keeps retrying a log comparison with a node that has no handler on the event bus. That node
@@ -98,6 +104,24 @@ final class LogComparisons {
             this.partition = partition;
             this.replicas = replicas;
         }
+
+        boolean isActive(int node) {
+            return replicas.brokerEpochs().containsKey(node);
+        }
+
+        /** In epoch 0 no leader has crashed yet, so a new partition does not wait for nodes that are down. */
+        boolean isToBeAsked(int node) {
+            return isActive(node)
+                    || (replicas.leaderEpoch() > 0 && SteadyClock.nowMs() - startMs < MAX_FENCED_WAIT_MS)
+                    || results.getOrDefault(node, CompareLogs.Result.NOT_LONGER).isLonger();
+        }
+
+        /** Returns true if a node has not responded, or has a longer log and cannot join the ISR yet. */
+        boolean isUndecided() {
+            return results.entrySet().stream()
+                    .anyMatch(it -> it.getValue().error() != Errors.NONE
+                            || (it.getValue().isLonger() && !isActive(it.getKey())));
+        }
     }
 
     private final Vertx vertx;
@@ -138,12 +162,14 @@ final class LogComparisons {
         if (elections.containsKey(partition)) {
             return update(partition, replicas);
         }
-        if (partition.wasInSync()
-                || replicas.inSyncReplicas().size() > 1
-                || others(replicas).isEmpty()) {
+        if (partition.wasInSync() || replicas.inSyncReplicas().size() > 1) {
             return false;
         }
-        elections.put(partition, new Election(partition, replicas));
+        Election election = new Election(partition, replicas);
+        if (peers(election).isEmpty()) {
+            return false;
+        }
+        elections.put(partition, election);
         schedule(1);
         return true;
     }
@@ -173,10 +199,10 @@ final class LogComparisons {
         isClosed = true;
     }
 
-    /** Returns the other active replicas. */
-    private List<Integer> others(ReplicaSet replicas) {
-        return replicas.replicas().stream()
-                .filter(node -> node != nodeId && replicas.brokerEpochs().containsKey(node))
+    /** Returns the nodes whose logs are to be compared. */
+    private List<Integer> peers(Election election) {
+        return election.replicas.replicas().stream()
+                .filter(node -> node != nodeId && election.isToBeAsked(node))
                 .toList();
     }
 
@@ -216,12 +242,12 @@ final class LogComparisons {
                     && election.proposal == null
                     && election.replicas.inSyncReplicas().size() == 1) {
                 compared.put(election, election.replicas);
+                List<Integer> peers = peers(election);
                 election.results.clear();
                 CompareLogs.Part part = describe(election);
                 if (part != null) {
-                    others(election.replicas)
-                            .forEach(node -> byNode.computeIfAbsent(node, first -> new LinkedHashMap<>())
-                                    .put(election, part));
+                    peers.forEach(node -> byNode.computeIfAbsent(node, first -> new LinkedHashMap<>())
+                            .put(election, part));
                 }
             }
         }
@@ -283,17 +309,17 @@ final class LogComparisons {
     private void decide(Election election) {
         HostedPartition partition = election.partition;
         ReplicaSet replicas = election.replicas;
-        if (election.results.values().stream().anyMatch(result -> result.error() != Errors.NONE)) {
+        if (election.isUndecided()) {
             if (SteadyClock.nowMs() - election.startMs < MAX_WAIT_MS) {
                 return;
             }
             LOG.warn(
-                    "{}: not all replicas have compared their logs: {}",
+                    "{}: no longer waiting for replicas that are fenced or do not respond: {}",
                     partition.log().topicPartition(),
                     election.results);
         }
         var longest = election.results.entrySet().stream()
-                .filter(result -> result.getValue().isLonger())
+                .filter(result -> result.getValue().isLonger() && election.isActive(result.getKey()))
                 .max(BY_LENGTH)
                 .orElse(null);
         if (longest == null) {
