@@ -398,6 +398,30 @@ final class TieredStorageIT {
     }
 
     @Test
+    void throttledUploadsDelayNoDeletionAndResumeWhenTheRateIsRaised() throws Exception {
+        String rate = "remote.log.manager.copy.max.bytes.per.second";
+        try (BrokerFixture node = start(rate, "1");
+                Admin admin = node.admin()) {
+            TopicPartition events = node.topic("events", 1, topicSettings());
+            Uuid id = Tiers.topicId(admin, events);
+            write(node, events, 0, 10);
+            awaitLocalStart(admin, events, 3);
+
+            admin.deleteRecords(Map.of(events, RecordsToDelete.beforeOffset(3)))
+                    .all()
+                    .get();
+            eventually(() -> assertThat(tiers.objects(id)).isEmpty());
+
+            AlterConfigOp raise = new AlterConfigOp(new ConfigEntry(rate, "100000000"), AlterConfigOp.OpType.SET);
+            admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.BROKER, ""), List.of(raise)))
+                    .all()
+                    .get();
+            awaitLocalStart(admin, events, 9);
+            assertThat(tiers.objects(id)).hasSize(2);
+        }
+    }
+
+    @Test
     void aMirrorCopiesTheRemotePart() throws Exception {
         try (BrokerFixture source = start();
                 Admin admin = source.admin();

@@ -22,7 +22,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -51,13 +50,18 @@ final class LedPartition {
     /**
      * The services that all tiered partitions of the node share.
      *
-     * @param throttle takes the size of an upload, and completes when the rate limit allows it to start
+     * @param budget is charged for each upload; the caller of {@link #transfer} waits until it allows one
      */
     record Services(
-            TieringSettings settings,
-            TieringDependencies dependencies,
-            StoreThreads threads,
-            LongFunction<Future<?>> throttle) {}
+            TieringSettings settings, TieringDependencies dependencies, StoreThreads threads, UploadBudget budget) {}
+
+    /** The kinds of steps that access the remote store. */
+    enum Transfer {
+        NONE,
+        /** A split or a sweep, which retention needs to delete objects. The upload rate does not apply to it. */
+        CLEANUP,
+        UPLOAD
+    }
 
     private final PartitionKey key;
     private final int leaderEpoch;
@@ -131,23 +135,23 @@ final class LedPartition {
 
     /**
      * Runs the steps that need no access to the remote store: describing the local segments and applying retention.
-     * Completes with true if {@link #transfer} has work to do.
+     * Completes with the kind of step for which {@link #transfer} should be called next.
      */
-    Future<Boolean> prepare() {
+    Future<Transfer> prepare() {
         if (isBusy) {
-            return measureLag().map(false).otherwise(false);
+            return measureLag().map(Transfer.NONE).otherwise(Transfer.NONE);
         }
         return exclusively(() -> (plan() == null ? describe() : Future.<Void>succeededFuture())
                 .compose(described -> trim())
                 .compose(trimmed -> plan() == null ? describe() : Future.<Void>succeededFuture())
-                .map(ready -> nextTransfer() != null)
+                .map(ready -> nextTransfer())
                 .recover(cause -> {
                     if (cause instanceof IOException || cause instanceof BusException) {
                         LOG.debug("{}: tiering waits: {}", key.topicPartition(), cause.getMessage());
                     } else {
                         LOG.error("{}: tiering has failed", key.topicPartition(), cause);
                     }
-                    return Future.succeededFuture(false);
+                    return Future.succeededFuture(Transfer.NONE);
                 }));
     }
 
@@ -174,22 +178,31 @@ final class LedPartition {
     }
 
     /**
-     * Runs the next step that accesses the remote store: a split, a sweep or an upload. Completes with true if a step
+     * Runs a step of the given kind, if one is still due and no other step is running. Completes with true if a step
      * ran and succeeded.
      */
-    Future<Boolean> transfer() {
-        return exclusively(() -> {
-            Supplier<Future<Void>> next = nextTransfer();
-            return next == null
-                    ? Future.succeededFuture(false)
-                    : next.get().map(true).otherwise(false);
-        });
-    }
-
-    private Future<Boolean> exclusively(Supplier<Future<Boolean>> step) {
+    Future<Boolean> transfer(Transfer kind) {
         if (isBusy) {
             return Future.succeededFuture(false);
         }
+        return exclusively(() -> {
+            Future<Void> step = start(kind);
+            return step == null ? Future.succeededFuture(false) : step.map(true).otherwise(false);
+        });
+    }
+
+    private @Nullable Future<Void> start(Transfer kind) {
+        TieringPlan plan = plan();
+        if (plan != null && kind == Transfer.CLEANUP && isCleanupDue(plan.remote())) {
+            return isSplitDue(plan.remote()) ? split(plan.remote()) : sweep(plan.remote());
+        }
+        if (plan != null && kind == Transfer.UPLOAD && isUploadDue(plan)) {
+            return upload(plan, plan.dueSegments().getFirst().endOffset());
+        }
+        return null;
+    }
+
+    private <T> Future<T> exclusively(Supplier<Future<T>> step) {
         isBusy = true;
         return Future.succeededFuture().compose(begun -> step.get()).andThen(done -> isBusy = false);
     }
@@ -214,32 +227,36 @@ final class LedPartition {
                 : Future.succeededFuture();
     }
 
-    private @Nullable Supplier<Future<Void>> nextTransfer() {
+    private Transfer nextTransfer() {
         TieringPlan plan = plan();
         if (plan == null) {
-            return null;
+            return Transfer.NONE;
         }
-        long nowMs = SteadyClock.nowMs();
-        RemoteLog remote = plan.remote();
-        List<RetainedSegment> due = plan.dueSegments();
-        setLag(due);
-        if (remote.startOffset() > sweptStartOffset) {
+        setLag(plan.dueSegments());
+        if (plan.remote().startOffset() > sweptStartOffset) {
             sweepSoon();
         }
         if (dependencies.metadata().image().remote().storeId().isEmpty()) {
-            return null;
+            return Transfer.NONE;
         }
-        if (nowMs >= nextSplitMs
+        if (isCleanupDue(plan.remote())) {
+            return Transfer.CLEANUP;
+        }
+        return isUploadDue(plan) ? Transfer.UPLOAD : Transfer.NONE;
+    }
+
+    private boolean isCleanupDue(RemoteLog remote) {
+        return isSplitDue(remote) || SteadyClock.nowMs() >= nextSweepMs;
+    }
+
+    private boolean isSplitDue(RemoteLog remote) {
+        return SteadyClock.nowMs() >= nextSplitMs
                 && !remote.spans().isEmpty()
-                && remote.spans().getFirst().isGroup()) {
-            return () -> split(remote);
-        }
-        if (nowMs >= nextSweepMs) {
-            return () -> sweep(remote);
-        }
-        return nowMs >= nextUploadMs && !due.isEmpty()
-                ? () -> upload(plan, due.getFirst().endOffset())
-                : null;
+                && remote.spans().getFirst().isGroup();
+    }
+
+    private boolean isUploadDue(TieringPlan plan) {
+        return SteadyClock.nowMs() >= nextUploadMs && !plan.dueSegments().isEmpty();
     }
 
     /**
@@ -321,11 +338,10 @@ final class LedPartition {
 
     private Future<RemoteChange.Add> write(RemoteLog remote, ReadForUpload.Reply read) {
         long nonce = Uuid.randomUuid().getLeastSignificantBits();
-        return services.throttle()
-                .apply(read.records().sizeBytes())
-                .compose(allowed -> inStore(folder -> new ObjectWriter(
+        services.budget().charge(read.records().sizeBytes(), SteadyClock.nowMs());
+        return inStore(folder -> new ObjectWriter(
                                 folder, LogFolder.of(key, remote), remote, leaderEpoch, this::yieldToSyncs)
-                        .write(read.records(), read.aborted(), nonce, System.currentTimeMillis())))
+                        .write(read.records(), read.aborted(), nonce, System.currentTimeMillis()))
                 .recover(cause -> cause instanceof StorageException it
                                 && it.kind() == StorageException.Kind.CORRUPT
                                 && isLeading()

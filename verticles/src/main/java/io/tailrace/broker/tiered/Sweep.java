@@ -14,6 +14,8 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /**
  * Deletes garbage from the remote store: objects that the given metadata image does not reference, and that no later
@@ -28,6 +30,31 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
      * more, the folder is listed again.
      */
     private static final int MAX_NAMES = 10_000;
+
+    /** Sums up the objects that a listing has found in the offset range of one span. */
+    private static final class Tally {
+        private final LongStream.Builder endOffsets = LongStream.builder();
+        private long count;
+        private long bytes;
+
+        void add(LogFolder.Leaf leaf) {
+            endOffsets.add(leaf.endOffset());
+            count++;
+            bytes += leaf.recordBytes();
+        }
+
+        /**
+         * Returns true if there are too many objects, or if an orphan makes up for a missing object. In that case the
+         * sizes do not add up, or the orphan ends at the same offset as the upload that has replaced it. Call it once.
+         */
+        boolean suggestsOrphan(RemoteSpan span) {
+            if (count != span.objectCount()) {
+                return count > span.objectCount();
+            }
+            long[] ends = endOffsets.build().sorted().toArray();
+            return bytes != span.bytes() || IntStream.range(1, ends.length).anyMatch(i -> ends[i] == ends[i - 1]);
+        }
+    }
 
     /** Deletes the folders of remote logs that the metadata no longer has, and returns how many it found. */
     int endedLogs() throws IOException {
@@ -57,8 +84,8 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
      * Deletes a partition's expired objects, and its orphans: objects that were uploaded but never registered in the
      * metadata.
      *
-     * <p>The index of a merged span is read only if the folder has too many objects in the span's range, or if the span
-     * has partly expired. So a typical sweep lists the folder once and downloads nothing.
+     * <p>The index of a merged span is read only if the names in the span's range suggest an orphan, or if the span has
+     * partly expired. So a typical sweep lists the folder once and downloads nothing.
      *
      * @return the number of objects that the metadata references but the store does not have
      */
@@ -74,8 +101,8 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
         do {
             NavigableMap<Long, RemoteSpan> byEnd = new TreeMap<>();
             spans.forEach(span -> byEnd.put(span.endOffset(), span));
-            Map<RemoteSpan, Long> counts = new HashMap<>();
-            deleteIf(logFolder, counts::clear, leaf -> {
+            Map<RemoteSpan, Tally> tallies = new HashMap<>();
+            deleteIf(logFolder, tallies::clear, leaf -> {
                 if (leaf.endOffset() <= log.startOffset()) {
                     return true;
                 }
@@ -90,17 +117,19 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
                 }
                 RemoteSpan span = next.getValue();
                 boolean isOrphan = !span.isGroup() && !leaf.name().equals(LogFolder.leaf(span));
-                counts.merge(span, isOrphan ? 0L : 1L, Long::sum);
+                if (!isOrphan) {
+                    tallies.computeIfAbsent(span, first -> new Tally()).add(leaf);
+                }
                 return isOrphan;
             });
             List<RemoteSpan> doubtful = new ArrayList<>();
             for (RemoteSpan span : spans) {
-                long lacking = span.objectCount() - counts.getOrDefault(span, 0L);
+                Tally tally = tallies.computeIfAbsent(span, none -> new Tally());
                 boolean isPartlyDeleted = span.isGroup() && span.startOffset() < log.startOffset();
-                if (span.isGroup() && (lacking < 0 || isPartlyDeleted)) {
+                if (span.isGroup() && (isPartlyDeleted || tally.suggestsOrphan(span))) {
                     doubtful.addAll(folder.members(logFolder, span));
                 } else {
-                    missing += lacking;
+                    missing += span.objectCount() - tally.count;
                 }
             }
             doubtful.removeIf(span -> span.endOffset() <= log.startOffset());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiered;
 
+import io.tailrace.broker.tiered.LedPartition.Transfer;
 import io.tailrace.broker.time.Metronome;
 import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.cluster.bus.DescribePartitions;
@@ -12,7 +13,9 @@ import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.protocol.TieringReport;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,17 +32,27 @@ public final class TieringVerticle extends VerticleBase {
 
     private static final Logger LOG = LoggerFactory.getLogger(TieringVerticle.class);
     private static final long TICK_MS = 2_000;
-    private static final int MAX_TRANSFERS = 4;
+    private static final int MAX_UPLOADS = 4;
+    private static final int MAX_CLEANUPS = 2;
     private static final int MAX_PREPARATIONS = 16;
 
     private final TieringSettings settings;
     private final TieringDependencies dependencies;
     private final TaskQueue<LedPartition> preparations = new TaskQueue<>(MAX_PREPARATIONS, this::prepare);
-    private final TaskQueue<LedPartition> transfers = new TaskQueue<>(MAX_TRANSFERS, this::transfer);
+    private final TaskQueue<LedPartition> uploads = new TaskQueue<>(MAX_UPLOADS, this::upload);
+
+    // Cleanups have their own queue, so that uploads that wait for the rate limit cannot keep expired objects alive.
+    private final TaskQueue<LedPartition> cleanups =
+            new TaskQueue<>(MAX_CLEANUPS, partition -> transfer(partition, Transfer.CLEANUP));
+
+    private final UploadBudget budget = new UploadBudget(SteadyClock.nowMs());
+
+    /** The uploads that wait for the rate limit. They all start when the budget allows it, so none can starve. */
+    private final List<Promise<Void>> throttled = new ArrayList<>();
+
     private Map<PartitionKey, LedPartition> led = new LinkedHashMap<>();
     private LedPartition.Services services;
     private FolderMaintenance folder;
-    private long throttledUntilMs = Long.MIN_VALUE;
     private long tickId;
     private boolean isTicking;
     private boolean isStopped;
@@ -55,10 +68,10 @@ public final class TieringVerticle extends VerticleBase {
         StoreThreads threads = new StoreThreads(
                 vertx,
                 "tailrace-remote-upload",
-                MAX_TRANSFERS + 1,
+                MAX_UPLOADS + MAX_CLEANUPS + 1,
                 dependencies.stores().get(),
                 settings.secret());
-        services = new LedPartition.Services(settings, dependencies, threads, this::throttle);
+        services = new LedPartition.Services(settings, dependencies, threads, budget);
         folder = new FolderMaintenance(settings, dependencies, threads);
         tickId = Metronome.setPeriodic(vertx, TICK_MS, this::tick);
         return Future.succeededFuture();
@@ -110,7 +123,8 @@ public final class TieringVerticle extends VerticleBase {
             }
         }
         before.values().forEach(preparations::remove);
-        before.values().forEach(transfers::remove);
+        before.values().forEach(uploads::remove);
+        before.values().forEach(cleanups::remove);
         led.values().forEach(preparations::add);
         Map<String, TieringReport.Totals> byTopic = new TreeMap<>();
         led.forEach((key, partition) -> byTopic.merge(key.topic(), partition.totals(), TieringReport.Totals::plus));
@@ -120,9 +134,11 @@ public final class TieringVerticle extends VerticleBase {
     private Future<?> prepare(LedPartition partition) {
         return isStopped
                 ? Future.succeededFuture()
-                : partition.prepare().onSuccess(hasWork -> {
-                    if (hasWork) {
-                        transfers.add(partition);
+                : partition.prepare().onSuccess(next -> {
+                    switch (next) {
+                        case UPLOAD -> uploads.add(partition);
+                        case CLEANUP -> cleanups.add(partition);
+                        case NONE -> {}
                     }
                 });
     }
@@ -131,22 +147,38 @@ public final class TieringVerticle extends VerticleBase {
      * Runs one transfer of the partition. After a success the partition goes to the back of the queue, so that its
      * backlog does not starve other partitions.
      */
-    private Future<?> transfer(LedPartition partition) {
+    private Future<?> transfer(LedPartition partition, Transfer kind) {
         return isStopped
                 ? Future.succeededFuture()
-                : partition.transfer().onSuccess(hasSucceeded -> {
+                : partition.transfer(kind).onSuccess(hasSucceeded -> {
                     if (hasSucceeded) {
                         preparations.add(partition);
                     }
                 });
     }
 
-    private Future<?> throttle(long bytes) {
+    /** Waits for the rate limit before the upload starts, so that a waiting partition holds no file and stays idle. */
+    private Future<?> upload(LedPartition partition) {
+        Promise<Void> allowed = Promise.promise();
+        throttled.add(allowed);
+        if (throttled.size() == 1) {
+            releaseThrottled();
+        }
+        return allowed.future().compose(ready -> transfer(partition, Transfer.UPLOAD));
+    }
+
+    /** Starts the waiting uploads once the budget allows it. Reads the rate at least once a tick, as it can change. */
+    private void releaseThrottled() {
         String rate =
                 dependencies.layers().apply(dependencies.metadata().image()).value(RATE_KEY);
-        long nowMs = SteadyClock.nowMs();
-        long beginMs = Math.max(nowMs, throttledUntilMs);
-        throttledUntilMs = beginMs + (rate == null ? 0 : bytes * 1_000 / Long.parseLong(rate.strip()));
-        return beginMs == nowMs ? Future.succeededFuture() : vertx.timer(beginMs - nowMs);
+        long delayMs =
+                budget.delayMs(rate == null ? Long.MAX_VALUE : Long.parseLong(rate.strip()), SteadyClock.nowMs());
+        if (delayMs > 0 && !isStopped) {
+            vertx.setTimer(Math.min(delayMs, TICK_MS), id -> releaseThrottled());
+            return;
+        }
+        List<Promise<Void>> released = List.copyOf(throttled);
+        throttled.clear();
+        released.forEach(Promise::complete);
     }
 }

@@ -197,6 +197,27 @@ class ClusterFolderTest {
                 .isEqualTo(2);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anOrphanDoesNotHideAMissingObjectOfTheSameGroup(boolean hasOtherSize) throws IOException {
+        List<String> listed = new ArrayList<>();
+        for (int i = 0; i < 1 + 16; i++) {
+            RemoteChange.Add add = upload(LEADER_EPOCH, i);
+            log = log.append(add.object(), add.lastEpoch());
+            listed.add(LogFolder.leaf(add.object()));
+        }
+        String orphan =
+                hasOtherSize ? LogFolder.leaf(7, LEADER_EPOCH, 99, 50) : LogFolder.leaf(8, LEADER_EPOCH, 99, 89);
+        Files.createFile(logDirectory().resolve(orphan));
+        Files.delete(logDirectory().resolve(listed.remove(9)));
+
+        assertThat(log.spans().getLast().isGroup()).isTrue();
+        assertThat(new Sweep(folder, image(true)).log(KEY))
+                .as("missing objects")
+                .isOne();
+        assertThat(files()).isEqualTo(listed);
+    }
+
     /** Redpanda's issue 15171: an interrupted deletion is completed. */
     @Test
     void aLogIsDeletedOnlyByAnImageThatHasSeenItsEnd() throws IOException {
