@@ -34,6 +34,7 @@ final class PartitionReader {
     private final boolean followersServe;
     private final ShardLog shardLog;
     private final ReplicaWindows windows;
+    private final SmallReads smallReads = new SmallReads();
 
     /**
      * @param inTouch returns true if the controller has recently accepted a heartbeat of this node. If not, another
@@ -301,7 +302,7 @@ final class PartitionReader {
         long highWatermark = partition.leader().highWatermark();
         return new Read.Result(
                 Errors.NONE,
-                records,
+                smallReads.copyIfSmall(records),
                 highWatermark,
                 partition.log().lastStableOffset(highWatermark),
                 partition.startOffset(request),
