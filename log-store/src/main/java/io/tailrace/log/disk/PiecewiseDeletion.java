@@ -21,6 +21,9 @@ public final class PiecewiseDeletion {
     /** The suffix of a file while it is being truncated. After a crash, opening the log deletes such files. */
     private static final String TEMPORARY_SUFFIX = ".tmp";
 
+    /** A file of up to this many pieces is deleted whole. The syncs that precede a truncation would take as long. */
+    private static final int MAX_PIECES_AT_ONCE = 4;
+
     private final Disk disk;
 
     public PiecewiseDeletion(Disk disk) {
@@ -44,7 +47,9 @@ public final class PiecewiseDeletion {
     }
 
     private boolean isLarge(Path path) {
-        return disk.exists(path) && !disk.isDirectory(path) && disk.size(path) > disk.pieceBytes();
+        return disk.exists(path)
+                && !disk.isDirectory(path)
+                && disk.size(path) > (long) MAX_PIECES_AT_ONCE * disk.pieceBytes();
     }
 
     /** Renames the file so that no new reader opens it, truncates it in steps, and returns its new path. */

@@ -58,7 +58,11 @@ public final class Journal<L> {
      */
     private static final int BYTES_PER_LOG_DIVISOR = 512;
 
-    private static final int ZEROS_BYTES = 1 << 20;
+    /**
+     * The size of the writes that fill a new file. Linux caches the file in pieces of this size, and each later write
+     * and sync visits all blocks of its piece.
+     */
+    private static final int ZEROS_BYTES = 32 << 10;
 
     private enum State {
         /** The file does not exist yet, or is being filled with zeros. */
