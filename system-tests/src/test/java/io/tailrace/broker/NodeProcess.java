@@ -17,9 +17,9 @@ public final class NodeProcess implements AutoCloseable {
     private static final Pattern RESIDENT = Pattern.compile("VmRSS:\\s+(\\d+) kB");
     private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(90);
 
-    /** The launcher's settings for the C library ({@code bin/tailrace}): memory of large requests goes back to the system. */
+    /** The launcher's settings for the C library ({@code bin/tailrace}): memory of very large requests goes back to the system. */
     private static final Map<String, String> MEMORY =
-            Map.of("MALLOC_MMAP_THRESHOLD_", "1048576", "MALLOC_TRIM_THRESHOLD_", "16777216");
+            Map.of("MALLOC_MMAP_THRESHOLD_", "8388608", "MALLOC_TRIM_THRESHOLD_", "33554432");
 
     private final Process process;
     private final Path output;

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -22,6 +23,9 @@ record TailraceNode(String program, Path home) implements Build {
 
     private static final String MAIN = "io.tailrace.broker.Main";
     private static final int AOT_CACHE = 25;
+    /** Matches a default that {@code bin/tailrace} exports for the C library. Builds differ in these. */
+    private static final Pattern MALLOC_SETTING = Pattern.compile("(MALLOC_\\w+):-(\\d+)");
+
     private static final String SECRET = UUID.randomUUID().toString();
 
     /** Returns the Tailrace build that this process runs from. */
@@ -101,8 +105,15 @@ record TailraceNode(String program, Path home) implements Build {
      * class archive during the measurement.
      */
     private List<String> launcher() throws IOException {
-        List<String> command = new ArrayList<>(
-                List.of("env", "MALLOC_MMAP_THRESHOLD_=1048576", "MALLOC_TRIM_THRESHOLD_=16777216", java()));
+        List<String> command = new ArrayList<>(List.of("env"));
+        Path script = home.resolve("bin/tailrace");
+        if (Files.isRegularFile(script)) {
+            MALLOC_SETTING
+                    .matcher(Files.readString(script))
+                    .results()
+                    .forEach(setting -> command.add(setting.group(1) + "=" + setting.group(2)));
+        }
+        command.add(java());
         if (hasFlags(home)) {
             command.add("@" + home.resolve("bin/jvm/common"));
             command.add("@" + home.resolve("bin/jvm/broker"));
