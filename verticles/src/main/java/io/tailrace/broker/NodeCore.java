@@ -256,7 +256,7 @@ public final class NodeCore {
                 config.cluster().replicaLagMaxMs(),
                 config.storage().scrub().rules().maxBytesPerSecond(),
                 config.cluster().moveBytesPerSecond());
-        return vertx.deployVerticle(new ReplicaServerVerticle(replicaPorts), ReplicaServerVerticle.options())
+        return vertx.deployVerticle(new ReplicaServerVerticle(replicaPorts))
                 .onSuccess(deployed::accept)
                 .compose(serving -> vertx.deployVerticle(new ReplicaFetcherVerticle(replicaPorts)))
                 .onSuccess(deployed::accept);

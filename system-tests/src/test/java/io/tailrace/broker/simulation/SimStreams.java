@@ -63,6 +63,11 @@ final class SimStreams implements ReplicaStreams {
     }
 
     @Override
+    public EventLoop acceptLoop() {
+        return acceptLoop;
+    }
+
+    @Override
     public void stopAccepting() {
         acceptor = null;
     }

@@ -40,6 +40,7 @@ public final class FrameAssembler {
     private final ByteBufAllocator allocator;
     private final IntPredicate reserve;
     private final int minBytes;
+    private final int firstBytes;
 
     /** Received bytes that are not parsed yet. */
     private @Nullable ByteBuf input;
@@ -55,11 +56,17 @@ public final class FrameAssembler {
      * @param reserve reserves further bytes for a partial frame; if it returns false, call {@link #next} again later
      */
     FrameAssembler(ByteBufAllocator allocator, IntPredicate reserve) {
-        this(allocator, RequestHead.MIN_BYTES, reserve);
+        this(allocator, RequestHead.MIN_BYTES, FIRST_BYTES, reserve);
+    }
+
+    /** Returns an assembler for the frames of another node. It allocates up to {@code firstBytes} for a frame at once. */
+    public static FrameAssembler trusting(int firstBytes) {
+        return new FrameAssembler(POOL, 1, firstBytes, bytes -> true);
     }
 
     /** @param minBytes the minimum size of a frame without its length field; at least 1 */
-    public FrameAssembler(ByteBufAllocator allocator, int minBytes, IntPredicate reserve) {
+    private FrameAssembler(ByteBufAllocator allocator, int minBytes, int firstBytes, IntPredicate reserve) {
+        this.firstBytes = firstBytes;
         this.allocator = allocator;
         this.minBytes = minBytes;
         this.reserve = reserve;
@@ -161,7 +168,7 @@ public final class FrameAssembler {
             return input.readRetainedSlice(length);
         }
         boolean firstArrived = available >= FIRST_BYTES - Integer.BYTES; // the length field arrived in the same read
-        int capacity = Math.min(length, firstArrived ? Math.max(SECOND_BYTES, available) : FIRST_BYTES);
+        int capacity = Math.min(length, Math.max(firstBytes, firstArrived ? Math.max(SECOND_BYTES, available) : 0));
         if (available == 0 || !reserve.test(capacity)) {
             return null;
         }

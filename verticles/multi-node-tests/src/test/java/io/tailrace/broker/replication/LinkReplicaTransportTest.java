@@ -20,6 +20,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
@@ -62,7 +63,7 @@ class LinkReplicaTransportTest {
     private final List<ByteBuf> lent = new ArrayList<>();
     private final PeerVerticle leaderPort = new PeerVerticle(address, new PeerSecret(SECRET), TLS);
     private ReplicaTransport.@Nullable Service service;
-    private @Nullable Context serving;
+    private volatile @Nullable Context serving;
 
     /** One node's end, with the context that its fetches are made on. */
     private final class Node {
@@ -125,12 +126,12 @@ class LinkReplicaTransportTest {
     void lead() throws Exception {
         done(vertx.deployVerticle(leaderPort));
         Node leader = new Node(leaderPort, Optional.empty());
-        serving = leader.context;
         Promise<ReplicaTransport.Service> reachable = Promise.promise();
-        serving.runOnContext(here -> leader.transport
+        leader.context.runOnContext(here -> leader.transport
                 .serve(
                         LEADER,
                         fetch -> {
+                            serving = Vertx.currentContext();
                             Asked next = new Asked(fetch, Promise.promise());
                             asked.add(next);
                             return next.answer().future();
@@ -326,7 +327,8 @@ class LinkReplicaTransportTest {
         Promise<@Nullable Context> told = Promise.promise();
         service.end().onComplete(ended -> told.complete(Vertx.currentContext()));
 
-        assertThat(done(told.future())).isSameAs(serving);
+        assertThat(done(told.future())).isNotNull().isSameAs(serving);
+        assertThat(((ContextInternal) serving).nettyEventLoop()).isSameAs(leaderPort.eventLoop());
         question.answer().complete(records(5));
         done(waiting).release().run();
     }

@@ -134,7 +134,7 @@ final class TestNode implements AutoCloseable {
 
     private void join(ReplicaTransport transport, long recopyBytesPerSecond) {
         ReplicaPorts copying = register(transport, recopyBytesPerSecond);
-        deployed.add(await(vertx.deployVerticle(new ReplicaServerVerticle(copying), ReplicaServerVerticle.options())));
+        deployed.add(await(vertx.deployVerticle(new ReplicaServerVerticle(copying))));
         deployed.add(await(vertx.deployVerticle(new ReplicaFetcherVerticle(copying))));
     }
 

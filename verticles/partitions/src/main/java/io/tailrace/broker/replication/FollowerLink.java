@@ -4,8 +4,8 @@ package io.tailrace.broker.replication;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.tailrace.cluster.bus.ReplicaMessage;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.internal.ContextInternal;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -24,7 +24,7 @@ final class FollowerLink implements ReplicaLink.Owner {
      * the context on which they run.
      */
     record Server(
-            Context context,
+            ContextInternal context,
             Function<ReplicaMessage.Fetch, Future<ReplicaTransport.Answer>> fetches,
             Consumer<ReplicaMessage.Release> releases) {}
 
@@ -68,10 +68,9 @@ final class FollowerLink implements ReplicaLink.Owner {
                     followerId = fetch.followerId();
                     listener.onFollowerIdentified(followerId, this);
                 }
-                server.context().runOnContext(arrived -> answer(fetch));
+                server.context().emit(fetch, this::answer);
             }
-            case ReplicaMessage.Release release ->
-                server.context().runOnContext(arrived -> server.releases().accept(release));
+            case ReplicaMessage.Release release -> server.context().emit(release, server.releases()::accept);
             case ReplicaMessage.Fetched stray ->
                 throw new IllegalArgumentException("unexpected response from a follower");
         }

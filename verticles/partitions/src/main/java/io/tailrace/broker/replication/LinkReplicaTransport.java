@@ -2,6 +2,7 @@
 package io.tailrace.broker.replication;
 
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.EventLoop;
 import io.netty.channel.RecvByteBufAllocator;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.peer.PeerVerticle;
@@ -50,6 +51,11 @@ public final class LinkReplicaTransport implements ReplicaTransport {
         }
 
         @Override
+        public EventLoop acceptLoop() {
+            return peers.eventLoop();
+        }
+
+        @Override
         public void stopAccepting() {
             peers.endStreams(PeerVerticle.REPLICA);
         }
@@ -88,7 +94,9 @@ public final class LinkReplicaTransport implements ReplicaTransport {
             int nodeId,
             Function<ReplicaMessage.Fetch, Future<Answer>> fetches,
             Consumer<ReplicaMessage.Release> releases) {
-        FollowerLink.Server server = new FollowerLink.Server(vertx.getOrCreateContext(), fetches, releases);
+        ContextInternal serving = ((ContextInternal) vertx.getOrCreateContext())
+                .toBuilder().withEventLoop(streams.acceptLoop()).build();
+        FollowerLink.Server server = new FollowerLink.Server(serving, fetches, releases);
         streams.accept(stream -> followers.add(stream, server));
         return Future.succeededFuture(() -> end(server.context()));
     }

@@ -59,6 +59,9 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
      */
     private static final int MAX_FRAME_BYTES = Integer.MAX_VALUE - Integer.BYTES;
 
+    /** A frame of up to this size gets its whole buffer at once, because growing a buffer copies it. */
+    private static final int MAX_USUAL_FRAME_BYTES = ReplicaServerVerticle.MAX_BYTES * 3 / 2;
+
     private static final int READ_BYTES = 256 * 1024;
 
     private final Owner owner;
@@ -87,7 +90,7 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
 
     @Override
     public void handlerAdded(ChannelHandlerContext channel) {
-        frames = new FrameAssembler(FrameAssembler.POOL, 1, bytes -> true);
+        frames = FrameAssembler.trusting(MAX_USUAL_FRAME_BYTES);
         tls = handshaken == null ? null : new TlsRecords(handshaken.engine(), channel);
     }
 

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.replication;
 
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.PooledByteBufAllocator;
 import io.tailrace.broker.bus.FetchExchange;
 import io.tailrace.broker.bus.PendingAnswers;
 import io.tailrace.cluster.bus.FoundCorrupt;
@@ -16,17 +14,10 @@ import io.tailrace.cluster.replication.CopySession;
 import io.tailrace.cluster.replication.FetchAnswer;
 import io.tailrace.cluster.replication.FetchPosition;
 import io.tailrace.cluster.replication.ReplicationThrottle;
-import io.tailrace.log.LogRead;
-import io.tailrace.log.LogSlice;
-import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.epoch.EpochEnd;
-import io.tailrace.protocol.record.BatchChecks;
-import io.tailrace.protocol.record.BatchVerdict;
-import io.tailrace.protocol.record.RecordBatchView;
-import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
-import io.vertx.core.ThreadingModel;
 import io.vertx.core.VerticleBase;
+import io.vertx.core.WorkerExecutor;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -41,14 +32,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the fetches of followers. It runs one long poll over all log shards, then reads the records into memory,
- * checks them and passes them to the socket. It has its own worker thread, since reading may touch the disk.
+ * Serves the fetches of followers with one long poll over all log shards. Its state is confined to the event loop of
+ * the followers' connections, so a small response passes only that thread and the shard's. A worker reads the records
+ * of large responses, since that may touch the disk.
  *
  * <p><b>Bounds.</b> One fetch of a follower waits at a time: a second one releases the first. A response holds at most
  * {@link #MAX_BYTES}, or one batch.
  *
- * <p>Every batch is checked against its CRC before it is sent, so corruption does not spread. The follower gets an
- * error for a corrupt log, and retries until another node leads.
+ * <p>The follower gets an error for a corrupt log, and retries until another node leads.
  *
  * <p>While the rate of {@link ReplicationThrottle} is used up, throttled partitions are read without records. The wait
  * ends when the rate allows more.
@@ -69,24 +60,18 @@ public final class ReplicaServerVerticle extends VerticleBase {
     private final Map<Integer, FetchExchange> waiting = new HashMap<>();
     private final PendingAnswers pending = new PendingAnswers();
     private ReplicaTransport.Service service = () -> Future.succeededFuture();
-    private final RecordBatchView view = new RecordBatchView();
+    private WorkerExecutor reader;
     private final ReplicationThrottle throttle;
 
+    @SuppressWarnings("NullAway.Init") // set by start
     public ReplicaServerVerticle(ReplicaPorts ports) {
         this.ports = ports;
         this.throttle = new ReplicationThrottle(ReplicationThrottle.Side.LEADER, ports.nodeId());
     }
 
-    /** Returns the options with which this verticle must be deployed. */
-    public static DeploymentOptions options() {
-        return new DeploymentOptions()
-                .setThreadingModel(ThreadingModel.WORKER)
-                .setWorkerPoolName("tailrace-replica")
-                .setWorkerPoolSize(1);
-    }
-
     @Override
     public Future<?> start() {
+        reader = vertx.createSharedWorkerExecutor("tailrace-replica", 1);
         return ports.transport()
                 .serve(ports.nodeId(), this::onFetch, this::onRelease)
                 .onSuccess(reachable -> service = reachable);
@@ -115,12 +100,12 @@ public final class ReplicaServerVerticle extends VerticleBase {
         if (before != null) {
             before.endWaiting();
         }
-        Future<ReplicaTransport.Answer> answered = exchange.run(1).map(results -> {
+        Future<ReplicaTransport.Answer> answered = exchange.run(1).compose(results -> {
             waiting.remove(fetch.followerId(), exchange);
             return fetch.number() == null ? answer(fetch, results) : answerInSession(fetch, exchange, results);
         });
         pending.await(exchange.settled());
-        return answered;
+        return pending.await(answered);
     }
 
     /**
@@ -138,7 +123,7 @@ public final class ReplicaServerVerticle extends VerticleBase {
     public Future<?> stop() {
         return service.end().eventually(() -> {
             waiting.values().forEach(FetchExchange::endWaiting);
-            return pending.settled(context);
+            return pending.settled(vertx.getOrCreateContext());
         });
     }
 
@@ -205,7 +190,7 @@ public final class ReplicaServerVerticle extends VerticleBase {
         }
     }
 
-    private ReplicaTransport.Answer answer(ReplicaMessage.Fetch fetch, Read.Result[] results) {
+    private Future<ReplicaTransport.Answer> answer(ReplicaMessage.Fetch fetch, Read.Result[] results) {
         return answer(
                 fetch.followerId(),
                 fetch.parts(),
@@ -214,11 +199,11 @@ public final class ReplicaServerVerticle extends VerticleBase {
     }
 
     /** Builds a session's response from the changed partitions and those that were rejected here. */
-    private ReplicaTransport.Answer answerInSession(
+    private Future<ReplicaTransport.Answer> answerInSession(
             ReplicaMessage.Fetch fetch, FetchExchange exchange, Read.Result[] refused) {
         if (!exchange.isSessionKnown()) {
             exchange.news().forEach(result -> result.records().release());
-            return new ReplicaTransport.Answer(UNKNOWN_SESSION, () -> {});
+            return Future.succeededFuture(new ReplicaTransport.Answer(UNKNOWN_SESSION, () -> {}));
         }
         List<ReplicaMessage.Part> parts = new ArrayList<>();
         List<Read.Result> results = new ArrayList<>(exchange.news());
@@ -242,30 +227,28 @@ public final class ReplicaServerVerticle extends VerticleBase {
                 answers -> new ReplicaMessage.Fetched(CopySession.Outcome.IN_SESSION, parts, answers));
     }
 
-    private ReplicaTransport.Answer answer(
+    private Future<ReplicaTransport.Answer> answer(
             int followerId,
             List<ReplicaMessage.Part> parts,
             List<Read.Result> results,
             Function<List<ReplicaMessage.Result>, ReplicaMessage.Fetched> fetched) {
         chargeThrottle(followerId, parts, results);
-        List<ReplicaMessage.Result> answers = new ArrayList<>(results.size());
-        List<ByteBuf> memory = new ArrayList<>();
-        int next = 0;
-        try {
-            while (next < results.size()) {
-                int part = next++; // read() releases its records even if it fails
-                answers.add(answer(parts.get(part), results.get(part), memory));
-            }
-        } catch (RuntimeException | OutOfMemoryError failure) {
-            memory.forEach(ByteBuf::release);
-            results.subList(next, results.size()).forEach(left -> left.records().release());
-            throw failure;
-        }
-        return new ReplicaTransport.Answer(fetched.apply(answers), () -> memory.forEach(ByteBuf::release));
+        VerifiedRecords records = new VerifiedRecords(parts, results);
+        Future<VerifiedRecords> loaded = records.readsFiles()
+                ? reader.executeBlocking(records::load, false)
+                : Future.succeededFuture(records).map(VerifiedRecords::load);
+        return loaded.map(done -> {
+                    List<ReplicaMessage.Result> answers = new ArrayList<>(results.size());
+                    for (int i = 0; i < results.size(); i++) {
+                        answers.add(answer(parts.get(i), results.get(i), records.of(i)));
+                    }
+                    return new ReplicaTransport.Answer(fetched.apply(answers), records::release);
+                })
+                .onFailure(failure -> records.release());
     }
 
-    private ReplicaMessage.Result answer(ReplicaMessage.Part part, Read.Result result, List<ByteBuf> memory) {
-        ByteBuffer records = result.records().isEmpty() ? NO_RECORDS : read(part, result.records(), memory);
+    /** @param records null if they are corrupt or unreadable */
+    private ReplicaMessage.Result answer(ReplicaMessage.Part part, Read.Result result, @Nullable ByteBuffer records) {
         if (records == null) {
             foundCorrupt(part);
             return new ReplicaMessage.Result(FetchAnswer.refused(Errors.KAFKA_STORAGE_ERROR), NO_RECORDS);
@@ -288,44 +271,5 @@ public final class ReplicaServerVerticle extends VerticleBase {
             pending.await(ports.bus().ask(ports.bus().shardOf(key), new FoundCorrupt(key)))
                     .onFailure(lost -> LOG.warn("topicId={}: could not notify the shard", part.topicId(), lost));
         });
-    }
-
-    /** Copies and verifies the records. Returns null if they are corrupt or unreadable. */
-    private @Nullable ByteBuffer read(ReplicaMessage.Part part, LogRead.Records found, List<ByteBuf> memory) {
-        ByteBuffer bytes;
-        try {
-            ByteBuf room = PooledByteBufAllocator.DEFAULT.directBuffer(found.sizeBytes());
-            memory.add(room);
-            bytes = room.nioBuffer(0, found.sizeBytes());
-            for (LogSlice slice : found.slices()) {
-                slice.copyTo(bytes);
-            }
-        } catch (StorageException unreadable) {
-            LOG.error(
-                    "topicId={} partition={}: cannot be read for a follower",
-                    part.topicId(),
-                    part.partition(),
-                    unreadable);
-            return null;
-        } finally {
-            found.release();
-        }
-        bytes.flip();
-        BatchVerdict verdict = BatchVerdict.VALID;
-        view.over(bytes);
-        while (verdict == BatchVerdict.VALID && view.next()) {
-            verdict = BatchChecks.integrity(view);
-        }
-        view.clear();
-        if (verdict != BatchVerdict.VALID) {
-            LOG.error(
-                    "topicId={} partition={}: corrupt at or after offset {}: {}",
-                    part.topicId(),
-                    part.partition(),
-                    found.baseOffset(),
-                    verdict.message());
-            return null;
-        }
-        return bytes;
     }
 }

@@ -2,6 +2,7 @@
 package io.tailrace.broker.replication;
 
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.EventLoop;
 import io.netty.channel.RecvByteBufAllocator;
 import io.vertx.core.Future;
 import java.util.function.Consumer;
@@ -17,6 +18,9 @@ public interface ReplicaStreams {
 
     /** Passes each incoming stream to the acceptor, on the stream's event loop. */
     void accept(Consumer<ChannelHandlerContext> acceptor);
+
+    /** Returns the event loop of all incoming streams. */
+    EventLoop acceptLoop();
 
     void stopAccepting();
 }

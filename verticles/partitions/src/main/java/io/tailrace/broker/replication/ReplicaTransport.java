@@ -55,7 +55,7 @@ public interface ReplicaTransport {
     void release(int leaderId, ReplicaMessage.Release release);
 
     /**
-     * Serves the messages of followers on the calling context.
+     * Serves the messages of followers. Both handlers run on one context, which the transport chooses.
      *
      * @param fetches handles a fetch; the transport releases each response after sending it
      * @return a future that completes when followers can reach this node

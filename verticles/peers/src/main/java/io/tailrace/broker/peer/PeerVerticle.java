@@ -2,6 +2,7 @@
 package io.tailrace.broker.peer;
 
 import io.netty.channel.ConnectTimeoutException;
+import io.netty.channel.EventLoop;
 import io.netty.channel.RecvByteBufAllocator;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.protocol.tls.TlsStores;
@@ -9,6 +10,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.NetServer;
@@ -174,6 +176,11 @@ public final class PeerVerticle extends VerticleBase {
         } catch (IllegalStateException unusable) {
             LOG.warn("this node keeps its current certificate for other nodes: {}", unusable.getMessage());
         }
+    }
+
+    /** Returns the event loop of all incoming connections. Call this after the start. */
+    public EventLoop eventLoop() {
+        return ((ContextInternal) context).nettyEventLoop();
     }
 
     /** Refuses further streams of this kind. */

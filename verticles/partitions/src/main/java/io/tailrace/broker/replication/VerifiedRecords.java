@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.replication;
+
+import io.netty.buffer.ByteBuf;
+import io.tailrace.broker.net.FrameAssembler;
+import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.bus.ReplicaMessage;
+import io.tailrace.log.LogRead;
+import io.tailrace.log.LogSlice;
+import io.tailrace.log.disk.StorageException;
+import io.tailrace.protocol.record.BatchChecks;
+import io.tailrace.protocol.record.BatchVerdict;
+import io.tailrace.protocol.record.RecordBatchView;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The records of one response to a follower, in memory. Every batch is checked against its CRC, so that corruption
+ * does not spread to other replicas.
+ */
+final class VerifiedRecords {
+
+    private static final Logger LOG = LoggerFactory.getLogger(VerifiedRecords.class);
+
+    private static final ByteBuffer NO_RECORDS = ByteBuffer.allocate(0);
+
+    private final List<ReplicaMessage.Part> parts;
+    private final List<Read.Result> results;
+    private final List<@Nullable ByteBuffer> loaded = new ArrayList<>();
+    private final List<Runnable> releases = new ArrayList<>();
+
+    /** Takes ownership of the records in {@code results}. Call {@link #load} once, and {@link #release} at the end. */
+    VerifiedRecords(List<ReplicaMessage.Part> parts, List<Read.Result> results) {
+        this.parts = parts;
+        this.results = results;
+        results.forEach(result -> releases.add(result.records()::release));
+    }
+
+    /** Returns true if {@link #load} reads files, and so may block. */
+    boolean readsFiles() {
+        for (Read.Result result : results) {
+            if (!result.records().isEmpty() && inMemory(result.records()) == null) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    VerifiedRecords load() {
+        RecordBatchView view = new RecordBatchView();
+        for (int i = 0; i < results.size(); i++) {
+            LogRead.Records records = results.get(i).records();
+            loaded.add(records.isEmpty() ? NO_RECORDS : load(i, records, view));
+        }
+        return this;
+    }
+
+    /** Returns the records of the part with this index, or null if they are corrupt or unreadable. */
+    @Nullable
+    ByteBuffer of(int index) {
+        return loaded.get(index);
+    }
+
+    void release() {
+        releases.forEach(Runnable::run);
+    }
+
+    private @Nullable ByteBuffer load(int index, LogRead.Records records, RecordBatchView view) {
+        ReplicaMessage.Part part = parts.get(index);
+        ByteBuffer bytes = inMemory(records);
+        try {
+            bytes = bytes == null ? read(index, records) : bytes;
+        } catch (StorageException unreadable) {
+            LOG.error(
+                    "topicId={} partition={}: cannot be read for a follower",
+                    part.topicId(),
+                    part.partition(),
+                    unreadable);
+            return null;
+        }
+        view.over(bytes);
+        while (view.next()) {
+            BatchVerdict verdict = BatchChecks.integrity(view);
+            if (verdict != BatchVerdict.VALID) {
+                LOG.error(
+                        "topicId={} partition={}: corrupt at or after offset {}: {}",
+                        part.topicId(),
+                        part.partition(),
+                        records.baseOffset(),
+                        verdict.message());
+                return null;
+            }
+        }
+        return bytes;
+    }
+
+    /** Copies the records, and releases their files at once, so that a slow follower keeps no file open. */
+    private ByteBuffer read(int index, LogRead.Records records) {
+        ByteBuf buffer = FrameAssembler.POOL.directBuffer(records.sizeBytes());
+        releases.set(index, buffer::release);
+        try {
+            ByteBuffer bytes = buffer.nioBuffer(0, records.sizeBytes());
+            records.slices().forEach(slice -> slice.copyTo(bytes));
+            return bytes.flip();
+        } finally {
+            records.release();
+        }
+    }
+
+    private static @Nullable ByteBuffer inMemory(LogRead.Records records) {
+        return records.slices().size() == 1 && records.slices().getFirst() instanceof LogSlice.OfMemory memory
+                ? memory.bytes()
+                : null;
+    }
+}
