@@ -21,9 +21,11 @@ public record BeginVerification(List<Part> parts) implements LogRequest<BeginVer
     public record Reply(List<Start> starts) {}
 
     /**
+     * The result of starting the verification of one transactional batch.
+     *
      * @param refusal the reason why the batch cannot be appended now, or NONE
-     * @param guard the value to pass with the {@link Append} once the coordinator has confirmed the transaction; 0 if
-     *     the partition already knows it and no confirmation is needed
+     * @param guard a token to pass with the {@link Append} once the coordinator has confirmed that the transaction is
+     *     ongoing. It is 0 if the transaction is already open in this partition, so that no confirmation is needed
      */
     public record Start(Errors refusal, long guard) {
 

@@ -32,7 +32,10 @@ public final class ByteBudget {
         }
     }
 
-    /** Returns unused bytes to the budget. A negative number charges the excess of an oversized first batch. */
+    /**
+     * Returns unused bytes to the budget. Pass a negative number if more bytes were used than granted, which happens
+     * when the first batch exceeds the limit.
+     */
     public void giveBack(long unused) {
         if (unused != 0) {
             left.addAndGet(unused);

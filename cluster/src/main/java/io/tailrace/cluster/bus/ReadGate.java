@@ -16,7 +16,9 @@ public final class ReadGate {
 
     private final AtomicLong missingBytes;
 
-    /** @param minBytes how many bytes open the gate; with 0 or less it is open from the start */
+    /**
+     * @param minBytes the bytes that must be available before the fetch is answered; with 0 or less it does not wait
+     */
     public ReadGate(int minBytes) {
         this.missingBytes = new AtomicLong(minBytes);
     }

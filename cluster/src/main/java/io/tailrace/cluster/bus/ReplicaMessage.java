@@ -54,8 +54,8 @@ public sealed interface ReplicaMessage {
     record Result(FetchAnswer answer, ByteBuffer records) {}
 
     /**
-     * Asks the leader to complete the follower's waiting fetch now, because the follower has a more urgent one. It has
-     * no response of its own.
+     * Asks the leader to answer the follower's waiting fetch now, because the follower wants to send a new fetch with
+     * other partitions. This message has no response of its own.
      */
     record Release(int followerId) implements ReplicaMessage {}
 }

@@ -49,8 +49,8 @@ public final class BrokerKeys {
             .build();
 
     /**
-     * The topic key whose broker default needs a stricter check: a topic may set it to 0, but the default must be -1 or
-     * positive.
+     * The name of the one topic key whose broker-wide default is validated more strictly than the key itself: a topic
+     * may set {@code retention.ms} to 0, but {@code log.retention.ms} must be -1 or positive.
      */
     private static final String RETENTION_MS = TopicConfig.RETENTION_MS_CONFIG;
 

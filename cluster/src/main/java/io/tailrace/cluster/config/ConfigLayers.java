@@ -44,7 +44,10 @@ public record ConfigLayers(
         return new ConfigLayers(broker, Map.of(), Map.of(), statics);
     }
 
-    /** Returns every value of {@code names} in all layers, including defaults, in order of precedence. */
+    /**
+     * Returns every value that any of these keys has in any configuration source (dynamic, static or default), in order
+     * of precedence.
+     */
     List<SetValue> everywhere(List<String> names) {
         List<SetValue> found = new ArrayList<>();
         collect(names, dynamic, ConfigSource.DYNAMIC_BROKER, found);

@@ -277,7 +277,7 @@ public final class GroupConfigs {
                 : Optional.empty();
     }
 
-    /** Returns true if a share group starts at the earliest offset of a new partition. */
+    /** Returns true if a share group's {@code share.auto.offset.reset} is {@code earliest}. */
     public static boolean sharesFromEarliest(Map<String, String> configs) {
         return configs.getOrDefault(SHARE_AUTO_OFFSET_RESET_CONFIG, "").equalsIgnoreCase("earliest");
     }

@@ -20,7 +20,7 @@ import org.apache.kafka.common.config.TopicConfig;
  */
 public record RemoteStorageConfig(
         RetentionConfig total, RetentionConfig local, RetentionConfig upload, boolean isCopyDisabled) {
-    /** The node's key that names the store. */
+    /** The broker setting that holds the location of the remote store for tiered storage. */
     public static final String STORE_KEY = "remote.storage.to";
 
     /** The value of a local retention key that means "the same as {@code retention.ms} or {@code retention.bytes}". */

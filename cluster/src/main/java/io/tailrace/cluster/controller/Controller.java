@@ -63,7 +63,9 @@ import org.apache.kafka.common.protocol.Errors;
  */
 public final class Controller implements Machine<ControllerEvent, ControllerEffect> {
 
-    /** The maximum size of decided but uncommitted records. Above it, requests are rejected. */
+    /**
+     * The maximum size of the metadata records that wait to be committed. Above it, the controller rejects requests.
+     */
     static final int MAX_OUTBOX_BYTES = 64 << 20;
 
     private static final int NO_NODE = -1;

@@ -23,15 +23,18 @@ public sealed interface ControllerEvent {
      */
     record LeadershipChanged(long term, int leaderId) implements ControllerEvent {}
 
-    /** The current voters of the metadata log. The host sends this before a node's request to shut down. */
+    /**
+     * Reports the current voters of the metadata quorum. The host sends this before it submits a node's request to shut
+     * down, so that the controller can tell whether the quorum needs that node.
+     */
     record VotersKnown(Set<Integer> voters) implements ControllerEvent {}
 
     /** Time has passed; sent every few hundred milliseconds. */
     record Ticked() implements ControllerEvent {}
 
     /**
-     * The cluster's membership service (the failure detector of the event bus) reports a node as lost. This is only a
-     * hint: the controller shortens the node's session timeout, but does not fence it yet.
+     * The cluster's membership service (Hazelcast's failure detector) reports a node as lost. This is only a hint: the
+     * controller shortens the node's session timeout, but does not fence it yet.
      */
     record Suspected(int nodeId) implements ControllerEvent {}
 

@@ -54,7 +54,7 @@ final class EpochJumps {
         return new ControllerReply.Done(Outcome.ok());
     }
 
-    /** Returns the partition with the leader epoch that follows {@code epoch}. */
+    /** Returns the partition with its leader epoch set to {@code epoch + 1}, and its partition epoch bumped. */
     static PartitionImage above(PartitionImage it, int epoch) {
         return new PartitionImage(
                 it.index(),

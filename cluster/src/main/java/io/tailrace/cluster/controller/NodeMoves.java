@@ -43,8 +43,8 @@ public final class NodeMoves {
     }
 
     /**
-     * Returns up to {@code max} partitions that would have too few in-sync replicas without this node, and that have
-     * other replicas which may catch up.
+     * Returns up to {@code max} partitions that would fall below {@code min.insync.replicas} if this node stopped. Only
+     * partitions with an out-of-sync replica are listed, because only there can waiting help.
      */
     public List<TopicPartition> needing(int node, ClusterImage image, int max) {
         return needing(node, index.on(node, image), topicRules, image, max);

@@ -123,7 +123,7 @@ public final class Placement {
         private final int[] counts;
         private final int racks;
 
-        /** The lowest count of any node, and the number of nodes that have it. */
+        /** The lowest number of this topic's replicas (or leaders) on any node, and how many nodes have that number. */
         private int minCount;
 
         private int nodesWithMinCount;
@@ -158,10 +158,10 @@ public final class Placement {
         }
 
         /**
-         * Picks the node with the lowest count, and increments it.
+         * Picks the node with the fewest replicas (or leaders) of this topic, and counts one more for it.
          *
-         * @param beside nodes to exclude; at least one other node must exist
-         * @param taken racks to avoid while there is another one
+         * @param beside the nodes to exclude; at least one other node must exist
+         * @param taken the racks to avoid, unless all racks are taken
          */
         int take(List<Integer> beside, Set<String> taken) {
             int best = -1;

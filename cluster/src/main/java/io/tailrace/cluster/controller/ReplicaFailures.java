@@ -59,7 +59,7 @@ final class ReplicaFailures {
             return failed.readable() ? Outcome.ok() : emit(topic.get(), after.get(), draft);
         }
         return before.leader() == PartitionImage.NO_LEADER || (after.isEmpty() && before.leader() == node)
-                ? Outcome.ok() // no other replica to copy from; the node will report the failure again
+                ? Outcome.ok() // no other replica to copy from; the node reports the failure again later
                 : emit(topic.get(), after.orElse(before).fencing(before), draft);
     }
 

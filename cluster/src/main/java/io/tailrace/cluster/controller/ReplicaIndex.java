@@ -51,7 +51,10 @@ public final class ReplicaIndex {
      */
     private final Map<Integer, Integer> notPreferred = new HashMap<>();
 
-    /** Clears the index, so that a node that is not the controller retains no old image. */
+    /**
+     * Clears the index. It refers to the last image that it has seen, which a node that is no longer the controller
+     * should not keep in memory.
+     */
     void clear() {
         seen = ClusterImage.empty("");
         numbers.clear();

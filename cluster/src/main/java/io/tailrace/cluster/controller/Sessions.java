@@ -156,8 +156,9 @@ public final class Sessions {
     }
 
     /**
-     * Ends the session of a node whose host refuses connections. If the node still sends heartbeats, it is behind a
-     * firewall. Further reports are then ignored, or it would be fenced and unfenced endlessly.
+     * Expires the session of a node whose host refuses connections. If that node has kept sending heartbeats after an
+     * earlier such report, it is probably behind a firewall. The report is then ignored, or the node would be fenced
+     * and unfenced endlessly.
      */
     void ended(int node, long nowMs) {
         if (firewalled.contains(node)) {

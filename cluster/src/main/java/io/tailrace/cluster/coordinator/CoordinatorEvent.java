@@ -31,9 +31,9 @@ public sealed interface CoordinatorEvent<Q> {
     record LoadFailed<Q>(long loadId, Errors error) implements CoordinatorEvent<Q> {}
 
     /**
-     * A request.
+     * A request has arrived.
      *
-     * @param ticket unique in the life of the machine; names the request in the reply
+     * @param ticket the request's id, which is unique for this coordinator and is returned with the reply
      */
     record Requested<Q>(long ticket, Q request) implements CoordinatorEvent<Q> {}
 

@@ -302,7 +302,7 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
     }
 
     private void refuseAll(Errors error, List<CoordinatorEffect<A>> effects) {
-        // Sorted by ticket, so that runs are deterministic.
+        // Fail the requests in the order of their ids, so that runs are deterministic.
         new TreeSet<>(openTickets).forEach(ticket -> effects.add(new CoordinatorEffect.Refuse<>(ticket, error)));
         openTickets.clear();
     }

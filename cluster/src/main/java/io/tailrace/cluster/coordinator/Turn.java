@@ -26,7 +26,7 @@ public interface Turn<A, F> {
      */
     void persist(CoordinatorRecord record);
 
-    /** As {@link #persist}, as part of a producer's transaction. */
+    /** Like {@link #persist}, but the record belongs to a producer's transaction. */
     void persistTransactional(long producerId, short producerEpoch, CoordinatorRecord record);
 
     /** Ends a producer's transaction in this partition: applied at once, and written as a control batch of its own. */
@@ -56,7 +56,10 @@ public interface Turn<A, F> {
      */
     void replyNow(long ticket, A answer);
 
-    /** Fails a request at once. The error must not depend on the replicated state. */
+    /**
+     * Fails a request at once, without waiting for pending writes. So the error must not depend on replicated state,
+     * which could still be rolled back.
+     */
     void refuse(long ticket, Errors error);
 
     /**

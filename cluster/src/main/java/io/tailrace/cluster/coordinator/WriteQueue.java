@@ -15,7 +15,7 @@ final class WriteQueue<A, F> {
     /** A response that is held back until a batch is durable. */
     record HeldReply<A>(long ticket, A answer) {}
 
-    /** One batch, with the replies and follow-ups that wait for it. */
+    /** One record batch, with the replies and callbacks that wait until it is durable. */
     static final class Unit<A, F> {
         private final long id;
         private final Batch batch;
@@ -167,8 +167,8 @@ final class WriteQueue<A, F> {
     }
 
     /**
-     * Removes and returns the batch in flight. Returns null if the id does not match, as for a result from before a
-     * reload.
+     * Removes and returns the batch in flight, when its append has completed. Returns null if the id does not match,
+     * which happens if the partition was reloaded since the append began.
      */
     @Nullable
     Unit<A, F> settle(long batchId) {

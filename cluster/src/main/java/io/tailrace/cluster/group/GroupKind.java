@@ -45,6 +45,9 @@ public interface GroupKind {
 
     default void onRefused(GroupFollowUp followUp, Errors error, Turn<GroupAnswer, GroupFollowUp> turn) {}
 
-    /** Called after the partition was replayed. Builds the soft state and starts the timers of this kind's groups. */
+    /**
+     * Called after the partition's log was replayed. Rebuilds the state that is not stored in the log, and starts the
+     * timers of this protocol's groups.
+     */
     default void onLoaded(Turn<GroupAnswer, GroupFollowUp> turn) {}
 }

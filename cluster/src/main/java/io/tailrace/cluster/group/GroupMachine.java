@@ -211,7 +211,8 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
                 return;
             }
         }
-        // This broker does not know the record's kind. The record stays in the log for a broker that does.
+        // No group protocol of this broker knows this record type, so it is skipped. It stays in the log for a broker
+        // that does.
     }
 
     private void weigh(CoordinatorRecord record, int factor) {

@@ -10,7 +10,10 @@ import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 /** Converts committed offsets to and from log records. */
 final class OffsetRecords {
 
-    /** The only value version with an expiry time. Kafka uses it in the same case. */
+    /**
+     * The only version of the offset record's value that has an expiry time. As in Kafka, it is used only for commits
+     * that specify their own retention time.
+     */
     private static final int VERSION_WITH_EXPIRY = 1;
 
     /** The value version with leader epoch and topic id. */

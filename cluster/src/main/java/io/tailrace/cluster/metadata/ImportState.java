@@ -9,8 +9,9 @@ import java.util.Set;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The source of a topic that a mirror or a restore fills, and whether the topic still follows it. The controller keeps this state among the
- * topic's settings, where users neither see nor change it.
+ * Marks a topic whose records are imported, by a mirror of another cluster or by a restore from a backup. While the
+ * topic follows its source, it rejects producers. The <em>switch</em> ends the import and opens the topic to them. The
+ * controller keeps this state among the topic's settings, where users can neither see nor change it.
  *
  * @param source the ids of the source's cluster and topic, as {@link #source(String, Uuid)} joins them
  * @param switchedAt the sum of the partitions' end offsets at the switch; {@link #FOLLOWING} before it
@@ -19,7 +20,9 @@ public record ImportState(String source, long switchedAt) {
     /** The key of this state among the topic's settings. */
     public static final String KEY = "mirror.state";
 
-    /** The value of {@link #switchedAt} before the switch. */
+    /**
+     * The value of {@link #switchedAt} while the topic is still being imported from its source, and rejects producers.
+     */
     public static final long FOLLOWING = -1;
 
     /**
@@ -34,16 +37,27 @@ public record ImportState(String source, long switchedAt) {
      */
     public static final ConfigTarget MARKS = new ConfigTarget(ConfigTarget.Kind.BROKER, "mirror-marks");
 
-    /** Nodes that can mirror report level 1 or more of this feature. It is never finalized. */
+    /**
+     * Nodes that can mirror another cluster report level 1 or more of this feature. It only signals that support; no
+     * cluster-wide level is ever set for it.
+     */
     public static final String FEATURE = "mirror.version";
 
-    /** The lowest level of {@link #FEATURE} at which a node can read an encrypted login among the settings. */
+    /**
+     * The lowest level of {@link #FEATURE} at which a node can read the source cluster's credentials if they are stored
+     * encrypted in the mirror's settings.
+     */
     public static final short SEALED_LOGINS = 2;
 
-    /** A controller that knows this feature can read {@link MirrorChange.Mark}. It is never finalized. */
+    /**
+     * A controller that reports this feature can handle {@link MirrorChange.Mark} requests. The feature only signals
+     * that support; no cluster-wide level is ever set for it.
+     */
     public static final String MARKS_FEATURE = "mirror.marks.version";
 
-    /** The prefix of the source while a topic is restored from a backup. The mirror ignores such a topic. */
+    /**
+     * The prefix of {@link #source} for a topic that is being restored from a backup. The mirror ignores such a topic.
+     */
     public static final String BACKUP = "backup:";
 
     private static final String FOLLOWS = FOLLOWING + " ";
@@ -59,7 +73,10 @@ public record ImportState(String source, long switchedAt) {
                 .map(parts -> new ImportState(parts[1], Long.parseLong(parts[0])));
     }
 
-    /** Returns the ids, as text, that the copied topics have at their source. Clients that came from there may still use them. */
+    /**
+     * Returns the topic ids, as text, that the imported topics have in their source cluster. Clients that have moved
+     * over from that cluster may still use them.
+     */
     public static Set<String> sourceTopicIds(ClusterImage image) {
         Set<String> ids = new HashSet<>();
         for (TopicImage topic : image.topics().values()) {

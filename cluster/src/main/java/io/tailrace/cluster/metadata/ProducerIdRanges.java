@@ -11,14 +11,17 @@ public final class ProducerIdRanges {
 
     private ProducerIdRanges() {}
 
-    /** Returns the first id of the range after that of {@code producerId}; negative if there is no such range. */
+    /**
+     * Returns the first producer id of the range that follows the one containing {@code producerId}. Returns a negative
+     * number if there is no further range.
+     */
     public static long firstAbove(long producerId) {
         return ((producerId >> BITS) + 1) << BITS;
     }
 
     /**
-     * Returns true if the cluster has moved to a later range since it allocated {@code producerId}, which then must not
-     * be handed out.
+     * Returns true if the cluster's producer ids have jumped to a later range since it allocated {@code producerId}.
+     * That id must then not be given to a producer, because imported records may use it.
      */
     public static boolean isLeftBehind(long producerId, ClusterImage image) {
         return producerId >> BITS < image.nextProducerId() >> BITS;

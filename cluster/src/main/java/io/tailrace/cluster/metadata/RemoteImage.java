@@ -8,7 +8,7 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The contents of the remote store.
+ * The metadata of tiered storage: which records of each partition are in the remote store.
  *
  * @param storeId names the cluster's folder in the store; empty until the first topic uses it
  * @param logs by topic id and partition; the same object as in an earlier image if no log has changed
@@ -16,14 +16,20 @@ import org.jspecify.annotations.Nullable;
 public record RemoteImage(Optional<Uuid> storeId, Map<Uuid, Map<Integer, RemoteLog>> logs) {
     public static final RemoteImage EMPTY = new RemoteImage(Optional.empty(), Map.of());
 
-    /** Nodes report level 1 of this feature if they have a remote store. It is never finalized. */
+    /**
+     * Nodes report level 1 of this feature if they have a remote store. It only signals that support; no cluster-wide
+     * level is ever set for it.
+     */
     public static final String FEATURE = "remote.storage.version";
 
     public @Nullable RemoteLog log(Uuid topicId, int partition) {
         return logs.getOrDefault(topicId, Map.of()).get(partition);
     }
 
-    /** Returns the value of {@code remote.storage.enable}, which has no default for all topics. */
+    /**
+     * Returns the topic's {@code remote.storage.enable}. Only its own configuration counts, because the key has no
+     * cluster-wide default.
+     */
     public static boolean isEnabled(Map<String, String> topicConfigs) {
         String value = topicConfigs.get(TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG);
         return value != null && Boolean.parseBoolean(value.strip());

@@ -31,7 +31,10 @@ public record RemoteSpan(
      */
     public record ObjectRef(int leaderEpoch, long nonce, int recordBytes, int indexBytes) {}
 
-    /** Returns the span that covers adjacent spans. */
+    /**
+     * Returns one span of the given level that summarizes these adjacent spans: their offset range, total size and
+     * greatest timestamp.
+     */
     public static RemoteSpan of(int level, List<RemoteSpan> members) {
         return new RemoteSpan(
                 level,

@@ -14,7 +14,7 @@ package io.tailrace.cluster.replication;
 public record FetchPosition(
         int leaderEpoch, long fetchOffset, int lastFetchedEpoch, long logStartOffset, long syncedOffset) {
 
-    /** Creates the position of a follower that has synced its whole log. */
+    /** Creates the fetch position of a follower that has synced its whole log. */
     public FetchPosition(int leaderEpoch, long fetchOffset, int lastFetchedEpoch, long logStartOffset) {
         this(leaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset, fetchOffset);
     }

@@ -136,7 +136,10 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         return asked;
     }
 
-    /** Returns the next position to fetch, or empty while a response, a sync or a backoff is pending. */
+    /**
+     * Returns the offsets and epoch for the next fetch request, or empty while a response, a sync or a backoff is
+     * pending.
+     */
     public Optional<FetchPosition> position(long nowMs) {
         if (state != State.READY || nowMs < readyAtMs) {
             return Optional.empty();

@@ -32,7 +32,10 @@ public final class FollowerWindow {
         unsynced.confirmed(partition, durableEndOffset, nowMs);
     }
 
-    /** Stops counting a partition's unsynced bytes, because the leader no longer waits for their sync. */
+    /**
+     * Stops counting a partition's unsynced bytes against this limit. Called when the leader no longer waits for their
+     * sync, for example because this replica has stopped following it.
+     */
     public void forget(FollowerReplica partition) {
         unsynced.forget(partition);
     }

@@ -57,7 +57,9 @@ public sealed interface LeaderEffect<T> {
     record Answer<T>(int followerId, FetchPosition position, FollowerSession<?> session) implements LeaderEffect<T> {}
 
     /**
-     * @param brokerEpoch the epoch with which the node was seen to be in sync, or -1 if it has not fetched yet
+     * A member of a proposed ISR.
+     *
+     * @param brokerEpoch the broker epoch that the node had when it was found to be in sync, or -1 if that is unknown
      *     (KIP-903)
      */
     record InSyncReplica(int nodeId, long brokerEpoch) {}

@@ -78,7 +78,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     private ReplicaSet replicas = NONE;
     private InSyncReplicas inSync = new InSyncReplicas(List.of(), List.of());
 
-    /** True if the next tick must resend the pending proposal. */
+    /** True if the pending ISR change must be sent to the controller again at the next tick. */
     private boolean proposalUnsent;
 
     /**
@@ -441,7 +441,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         }
         List<LeaderEffect<T>> effects = new ArrayList<>();
         switch (answered.error()) {
-            case NONE -> {} // the change arrives with the next image
+            case NONE -> {} // accepted; the new ISR arrives with the next metadata image
             case INELIGIBLE_REPLICA -> {
                 if (proposalLost) {
                     proposalUnsent = true; // an earlier attempt may arrive until the partition epoch grows

@@ -35,18 +35,18 @@ import org.jspecify.annotations.Nullable;
  * log is created for a follower or for a write, never for a consumer's read. A log that cannot be opened is tried again with each
  * {@link RoleEvent.Ticked}.
  *
- * <p><b>This start of the node.</b> While a node replays the metadata log, it sees old images. An image that does not
- * name this start ({@code incarnationId}) gives no role: leading in an epoch of an earlier start would let two
- * histories share that epoch. Nor does such an image delete a moved or replaced log, because the partition may have
- * come back since.
+ * <p><b>Old images.</b> While a node replays the metadata log, it sees images from before its own registration. An
+ * image is <em>current</em> if it contains this process's {@code incarnationId}. Only a current image gives the node a
+ * role: if it led in an epoch of its previous process, two different histories could share that epoch. Likewise, only a
+ * current image causes a moved or replaced log to be deleted, because the partition may have come back since.
  *
  * <p><b>Deleting.</b> A log is deleted in four cases only:
  *
  * <table>
  * <caption>Reasons</caption>
  * <tr><td>TOPIC_DELETED</td><td>one image had the topic, and the next one does not</td></tr>
- * <tr><td>MOVED_AWAY</td><td>the image names this start of the node, has the topic, and has the replicas on other nodes</td></tr>
- * <tr><td>REPLACED</td><td>a log of another topic has the name of one that is to be opened, and the image, which names this start, does not
+ * <tr><td>MOVED_AWAY</td><td>the image is current, has the topic, and has the replicas on other nodes</td></tr>
+ * <tr><td>REPLACED</td><td>a log of another topic has the name of one that is to be opened, and a current image does not
  * know that topic</td></tr>
  * <tr><td>CORRUPT</td><td>the log is corrupt, another node leads, this replica is neither in the ISR nor in the ELR, and the leader epoch has grown
  * since the last image. Otherwise an earlier fetch could reach the leader after the deletion, and report records that this node no longer has</td></tr>

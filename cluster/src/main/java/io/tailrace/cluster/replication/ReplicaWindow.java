@@ -74,7 +74,7 @@ public final class ReplicaWindow {
         return nodeId;
     }
 
-    /** Returns the bytes in flight as a share of the limit. One request can take it above 1. */
+    /** Returns the unconfirmed bytes as a fraction of their limit. A large request can take it above 1. */
     double usage() {
         return (double) inFlightBytes / limitBytes;
     }
@@ -150,7 +150,10 @@ public final class ReplicaWindow {
         borrowedBytes = 0;
     }
 
-    /** Returns true if a small request may pass although the window is full, and counts it. */
+    /**
+     * Returns true if a small request may be appended although the limit on unconfirmed bytes is reached. Its size is
+     * then deducted from the allowance for such requests.
+     */
     boolean borrow(long bytes) {
         if (borrowedBytes + bytes > MAX_BORROWED_BYTES) {
             return false;

@@ -30,7 +30,7 @@ final class WaitingAppends<T> {
         if (all.isEmpty() || all.getLast().endOffset <= endOffset) {
             all.addLast(waiting);
         } else {
-            insertInOrder(all, waiting); // a retry of an earlier batch may end below the last entry
+            insertInOrder(all, waiting); // the retry of an earlier batch can end before the last queued append
         }
     }
 

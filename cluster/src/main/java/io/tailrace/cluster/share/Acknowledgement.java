@@ -9,9 +9,10 @@ import java.util.Optional;
 public record Acknowledgement(long first, long last, AcknowledgeType type) {
 
     /**
-     * Parses a request's range, which has one type for all records or one for each.
+     * Parses one acknowledgement batch of a request. It has either one type for all its records, or one type per
+     * record.
      *
-     * @return ranges of equal type; empty if the offsets or types are invalid
+     * @return the runs of records with equal type; empty if the offsets or types are invalid
      */
     public static Optional<List<Acknowledgement>> of(long first, long last, List<Byte> types) {
         boolean one = types.size() == 1;

@@ -8,7 +8,10 @@ import java.util.function.Consumer;
 /** Acquires records for one fetch of one member. */
 final class Acquisition {
 
-    /** The minimum delivery count at which a range is suspected of crashing its consumers, and is split. */
+    /**
+     * The minimum delivery count at which a range of records is suspected of containing one that crashes its consumers.
+     * Such a range is then delivered in smaller parts.
+     */
     private static final int MIN_SUSPECT_DELIVERIES = 2;
 
     private final List<AcquiredRecords> taken = new ArrayList<>();

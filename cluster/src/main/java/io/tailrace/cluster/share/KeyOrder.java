@@ -17,8 +17,8 @@ import java.util.TreeMap;
 final class KeyOrder {
 
     /**
-     * The maximum number of tracked records, which take a few megabytes. Later records are not read until earlier ones
-     * finish.
+     * The maximum number of records whose keys are tracked for ordering; this many take a few megabytes. Later records
+     * are not read until earlier ones are finished.
      */
     static final int MAX_RECORDS = 20_000;
 

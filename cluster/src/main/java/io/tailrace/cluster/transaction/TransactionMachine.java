@@ -59,7 +59,10 @@ public final class TransactionMachine
         EXPIRE
     }
 
-    /** The estimated heap size of an id with its soft state, and of each partition of its open transaction. */
+    /**
+     * The estimated heap size of one transactional id, including its unreplicated state. {@code PARTITION_BYTES} is
+     * added for each partition of its open transaction.
+     */
     private static final int ID_BYTES = 280;
 
     private static final int PARTITION_BYTES = 100;
@@ -95,8 +98,8 @@ public final class TransactionMachine
     }
 
     /**
-     * Only the first request of a new transactional id counts as growth. Open transactions are never rejected for lack
-     * of memory, since they end by themselves and then free it.
+     * Only the first request of a new transactional id counts as growth, and so may be rejected when memory is short.
+     * Requests of open transactions never are, because a transaction frees its memory when it ends.
      */
     @Override
     public Growth growth(TransactionRequest request) {
@@ -217,7 +220,7 @@ public final class TransactionMachine
             return Errors.NONE;
         }
         if (!goesOn && !timely) {
-            // Otherwise a delayed request could open a transaction that never ends.
+            // A request that may be a delayed one must not begin a transaction, because nobody would end it.
             return Errors.CONCURRENT_TRANSACTIONS;
         }
         Transaction wider = known.with(add.partitions(), turn.nowMs());
@@ -362,8 +365,8 @@ public final class TransactionMachine
     }
 
     /**
-     * Starts the transaction's timeout. The timer is not cancelled when the transaction ends, because that write may
-     * still be rejected.
+     * Starts the transaction's timeout. The timer is not cancelled when the transaction ends, because the log may still
+     * reject the record that ends it.
      */
     private static void setTimeout(Transaction transaction, Turn<TransactionAnswer, Decided> turn) {
         turn.setTimer(

@@ -21,7 +21,7 @@ import org.apache.kafka.coordinator.transaction.generated.TransactionLogValue.Pa
 /** The records of {@code __transaction_state}, as Kafka's coordinator writes them. */
 public final class TransactionRecords implements CoordinatorRecordCodec.Types {
 
-    /** The value version for a producer that keeps its id and epoch. */
+    /** The version of the log record's value that is written while the producer keeps its id and epoch. */
     private static final short PLAIN = 0;
 
     /**

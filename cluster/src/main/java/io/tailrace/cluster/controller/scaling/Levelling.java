@@ -24,7 +24,7 @@ import java.util.function.IntUnaryOperator;
  */
 final class Levelling<T> {
 
-    /** Carries out one move. It must change the counts of both nodes. */
+    /** Moves one item from one node to another. The implementation must update the item counts of both nodes. */
     interface Mover<T> {
         void move(T item, int from, int to);
     }

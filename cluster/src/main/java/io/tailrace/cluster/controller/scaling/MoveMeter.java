@@ -26,7 +26,10 @@ public final class MoveMeter {
      */
     private static final int SAMPLES = 24;
 
-    /** The fixed cost of moving one replica, expressed in bytes. */
+    /**
+     * The fixed overhead of moving one replica, as an equivalent number of bytes. It lets the time estimate account for
+     * many small partitions.
+     */
     private static final long BYTES_PER_REPLICA = 100_000;
 
     /** The remaining work: a number of replicas, and the bytes to copy for them. */

@@ -133,7 +133,8 @@ public final class NodeLoads {
         }
         if (before == null && image.brokers().size() > 1) {
             index.follow(image);
-            index.copying(node).forEach(it -> sent(node, it)); // moves that the previous controller started
+            // also count the reassignments that the previous controller started
+            index.copying(node).forEach(it -> sent(node, it));
         }
         Map<TopicPartition, Long> arrived = arrivals.get(node);
         if (arrived != null) {

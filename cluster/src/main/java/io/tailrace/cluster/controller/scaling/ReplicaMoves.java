@@ -109,9 +109,9 @@ public final class ReplicaMoves {
     }
 
     /**
-     * Stops automatic moves from undoing an operator's reassignment. Joining nodes receive no more replicas, and the
-     * topics keep the number of replicas that the operator chose. A cancellation or a rejected request has no such
-     * effect.
+     * Stops the controller's automatic moves from undoing a reassignment that an operator has requested. Nodes lose
+     * their state "joining", so that they receive no further replicas, and the affected topics keep the replication
+     * factor that the operator chose. A cancellation or a rejected request has no such effect.
      */
     public void leaveToOperator(AlterReassignments request, ControllerReply reply, Draft draft) {
         Set<TopicPartition> moved = reply instanceof ReassignmentsAltered altered

@@ -60,7 +60,7 @@ public final class ScalingNodes {
      */
     public static final String STORAGE = "node.storage";
 
-    /** The cluster-wide value that pauses all automatic moves. */
+    /** The value of the cluster-wide {@code node.scaling} setting that pauses all automatic replica moves. */
     static final String PAUSED = "paused";
 
     /** The maximum number of replicas that one node copies at a time. */
@@ -117,7 +117,10 @@ public final class ScalingNodes {
         return image.configs(ConfigTarget.broker(node)).getOrDefault(KEY, "");
     }
 
-    /** Returns the values that the setting may have for one node, or for all nodes. */
+    /**
+     * Returns the allowed values of the {@code node.scaling} setting: of its cluster-wide default if {@code everyNode}
+     * is true, and otherwise for a single node.
+     */
     public static List<String> states(boolean everyNode) {
         return everyNode ? List.of(PAUSED) : List.of(JOINING, LEAVING, LOST);
     }
@@ -223,7 +226,7 @@ public final class ScalingNodes {
         return bytes == 0 || bytes <= roomBytes(node);
     }
 
-    /** Returns the total bytes that moves may still put on the nodes that take replicas. */
+    /** Returns the total disk space that is available for replica moves on the nodes that may receive replicas. */
     long freeBytes() {
         long sum = 0;
         for (int node : takers) {

@@ -115,8 +115,9 @@ public final class ScalingStates {
     }
 
     /**
-     * Cancels the moves away from a lost node that has returned. A move whose new replica is already in sync continues,
-     * because that replica may be needed.
+     * Cancels the reassignments that move replicas off a node that was considered lost and has returned. A reassignment
+     * whose new replica is already in the ISR continues, because that replica may be needed for
+     * {@code min.insync.replicas}.
      */
     private void keepReplicas(int node, Draft draft) {
         List<Reassignment> cancelled = new ArrayList<>();
@@ -132,7 +133,10 @@ public final class ScalingStates {
         reassignments.alter(new AlterReassignments(cancelled, true), draft);
     }
 
-    /** Clears the stateless mark of an unregistered node, because a node with storage may reuse its id. */
+    /**
+     * Removes the setting that marks an unregistered node as having no storage, because a node with storage may reuse
+     * its id.
+     */
     public static void forget(int node, Draft draft) {
         if (ScalingNodes.isStateless(node, draft.image())) {
             draft.emitEach(List.of(new ConfigChanged(ConfigTarget.broker(node), Map.of(), List.of(STATELESS))));

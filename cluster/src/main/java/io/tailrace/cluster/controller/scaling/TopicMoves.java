@@ -90,7 +90,10 @@ final class TopicMoves {
         return topic.partitions().stream().anyMatch(ReassignmentChanges::isOngoing);
     }
 
-    /** Returns true if a partition loses a replica without getting another, because too few nodes stay. */
+    /**
+     * Returns true if the plan removes a replica from a partition without adding another, because too few nodes remain
+     * in the cluster.
+     */
     boolean isShrunk() {
         return shrunk;
     }

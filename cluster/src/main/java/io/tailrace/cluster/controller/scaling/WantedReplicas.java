@@ -64,7 +64,10 @@ public record WantedReplicas(int min, int max) {
         return new WantedReplicas(replicas, Integer.MAX_VALUE);
     }
 
-    /** Returns the setting's value that restores this number of replicas once there are enough nodes. */
+    /**
+     * Returns a value for the topic's {@code replication.factor} setting, such as {@code auto:3}, that makes the
+     * controller restore this number of replicas once there are enough nodes.
+     */
     static String again(int replicas) {
         return AUTO + ":" + replicas;
     }

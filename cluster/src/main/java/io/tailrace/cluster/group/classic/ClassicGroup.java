@@ -176,8 +176,8 @@ final class ClassicGroup implements Group {
     }
 
     /**
-     * Returns true if a member's generation is the current one. A group from another cluster adopts the first
-     * generation that it sees.
+     * Returns true if the generation that a member sends is the current one. A group whose members were imported from
+     * another cluster does not know its generation, and adopts the first one that a member sends.
      */
     boolean acceptsGeneration(int named) {
         if (lacksGeneration() && named > 0) {
@@ -248,8 +248,8 @@ final class ClassicGroup implements Group {
     }
 
     /**
-     * Elects a protocol that all members know. Each member votes for the first one in its list. If several have most
-     * votes, the order of the oldest member decides.
+     * Elects a protocol that all members support. Each member votes for the first such protocol in its list. A tie is
+     * broken by the order of preference of the oldest member.
      */
     String electProtocol() {
         List<String> candidates = members.values().iterator().next().protocols().stream()
@@ -327,7 +327,9 @@ final class ClassicGroup implements Group {
         }
     }
 
-    /** Gives a static member that returned its new member id, and keeps its place among the members. */
+    /**
+     * Gives a returning static member its new member id. The member keeps its position in the group's order of members.
+     */
     ClassicMember rename(ClassicMember member, String newMemberId) {
         ClassicMember renamed = member.renamed(newMemberId);
         List<ClassicMember> all = new ArrayList<>(members.values());

@@ -23,6 +23,6 @@ sealed interface ClassicTimer extends TimerKey {
      */
     record Rebalance(String groupId) implements ClassicTimer {}
 
-    /** When members that joined must have sent SyncGroup (KAFKA-9752). */
+    /** The deadline by which the members of a new generation must have sent SyncGroup (KAFKA-9752). */
     record SyncPhase(String groupId) implements ClassicTimer {}
 }

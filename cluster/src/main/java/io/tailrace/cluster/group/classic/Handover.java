@@ -25,8 +25,8 @@ public final class Handover {
     private static final String CONSUMER = "consumer";
 
     /**
-     * The defaults of Kafka's clients. Used for members from another cluster, because no response contains their actual
-     * values.
+     * The default timeouts of Kafka's clients. They are assumed for members that are imported from another cluster,
+     * because no Kafka response reveals their actual values.
      */
     private static final int SESSION_TIMEOUT_MS = 45_000;
 

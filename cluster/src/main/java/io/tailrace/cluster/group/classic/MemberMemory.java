@@ -6,8 +6,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Estimates the heap size of the members of classic groups. Log records do not show it, because members may not have
- * been written yet.
+ * Estimates the heap size of the members of classic groups. It cannot be derived from the log records, because a member
+ * is written only when a rebalance completes.
  */
 final class MemberMemory {
 

@@ -24,11 +24,11 @@ import org.jspecify.annotations.Nullable;
  * The rebalance steps of a consumer group, for members of either protocol:
  *
  * <ol>
- *   <li>Add or update the member (records 5, 16).
- *   <li>Bump the group epoch if the subscription or its topics changed (record 3).
+ *   <li>Add or update the member (record types 5 and 16).
+ *   <li>Bump the group epoch if the subscription or its topics changed (record type 3).
  *   <li>Compute a new target assignment if the group epoch is ahead of the target and the assignment interval has
- *       passed (records 7, 6).
- *   <li>Move the member one step towards its target (record 8).
+ *       passed (record types 7 and 6).
+ *   <li>Move the member one step towards its target (record type 8).
  * </ol>
  *
  * <p>Records are applied as they are written, so each step sees the result of the previous one. Only requests of
@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
 record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts topics, Migration migration) {
 
     /**
-     * Used if another broker stored a member without a rebalance timeout. It is the default of
-     * {@code max.poll.interval.ms}.
+     * The rebalance timeout of a member whose log record has none, which another broker implementation may have
+     * written. It is the default of {@code max.poll.interval.ms}.
      */
     private static final int DEFAULT_REBALANCE_TIMEOUT_MS = 300_000;
 

@@ -64,8 +64,8 @@ public record Subscription(
     }
 
     /**
-     * Returns this subscription with the fields of a JoinGroup. Classic clients match patterns themselves, and name
-     * topics.
+     * Returns this subscription updated from a JoinGroup request. It has no regex, because classic clients resolve
+     * patterns themselves and send topic names.
      */
     Subscription joined(JoinGroupRequestData join, Client client, EmbeddedProtocol.Subscribed reported) {
         return new Subscription(

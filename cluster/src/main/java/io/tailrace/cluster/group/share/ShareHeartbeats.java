@@ -36,11 +36,11 @@ import org.jspecify.annotations.Nullable;
  * Handles the heartbeats of share groups, in these steps:
  *
  * <ol>
- *   <li>Add or update the member (record 10).
- *   <li>Mark new partitions as needing initial state at the share coordinator (record 15).
- *   <li>Bump the group epoch if members, subscriptions or partitions changed (record 11).
- *   <li>Compute a new target assignment if the group epoch is ahead of it (records 13, 12).
- *   <li>Give the member its assignment (record 14).
+ *   <li>Add or update the member (record type 10).
+ *   <li>Mark new partitions as needing initial state at the share coordinator (record type 15).
+ *   <li>Bump the group epoch if members, subscriptions or partitions changed (record type 11).
+ *   <li>Compute a new target assignment if the group epoch is ahead of it (record types 13 and 12).
+ *   <li>Give the member its assignment (record type 14).
  * </ol>
  *
  * <p>There is no revocation step, because a partition may have several readers.

@@ -126,7 +126,10 @@ public final class ShareKind extends ModernKind<ShareGroup> {
                 .setAssignment(assignment);
     }
 
-    /** Creates the group if it does not exist: its offsets may be set before its first member joins. */
+    /**
+     * Handles the first step of AlterShareGroupOffsets. It creates the group if it does not exist, because offsets may
+     * be set before the first member joins.
+     */
     private ShareRequest.Reset move(ShareRequest.Move move, Turn<GroupAnswer, GroupFollowUp> turn) {
         Group existing = groups.get(move.groupId());
         if (existing != null && !(existing instanceof ShareGroup)) {

@@ -24,11 +24,11 @@ import org.jspecify.annotations.Nullable;
  * The rebalance steps of a streams group:
  *
  * <ol>
- *   <li>Add or update the member and the topology (records 19, 23).
- *   <li>Bump the group epoch if members, topology, topics or settings changed (record 17).
+ *   <li>Add or update the member and the topology (record types 19 and 23).
+ *   <li>Bump the group epoch if members, topology, topics or settings changed (record type 17).
  *   <li>Compute a new target assignment if all topics exist, the group epoch is ahead of the target, and the assignment
- *       interval has passed (records 21, 20).
- *   <li>Move the member one step towards its target (record 22).
+ *       interval has passed (record types 21 and 20).
+ *   <li>Move the member one step towards its target (record type 22).
  * </ol>
  *
  * <p>Records are applied as they are written, so each step sees the result of the previous one. Only heartbeats drive
@@ -46,8 +46,8 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
 
     private static final String STANDBYS = "num.standby.replicas";
     /**
-     * Used if another broker stored a member without a rebalance timeout. It is the default of
-     * {@code max.poll.interval.ms}.
+     * The rebalance timeout of a member whose log record has none, which another broker implementation may have
+     * written. It is the default of {@code max.poll.interval.ms}.
      */
     private static final int DEFAULT_REBALANCE_TIMEOUT_MS = 300_000;
     /** The shortest heartbeat interval during a rebalance. */
@@ -297,9 +297,9 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
     }
 
     /**
-     * Returns the heartbeat interval. Only heartbeats advance a rebalance, so the interval is shorter during one: half
-     * the age of the target assignment, as in consumer groups, or the time until the next assignment is due. The result
-     * is rounded to a few values, because clients log each change.
+     * Returns the heartbeat interval. Only heartbeats advance a rebalance, so the interval is shorter during one. If a
+     * new assignment is pending, it is the time until that is due. Otherwise it is half the age of the target
+     * assignment, as in consumer groups. The result is rounded to a few values, because clients log each change.
      */
     int intervalMs(StreamsGroup group, TopicPlan plan, long nowMs) {
         int normalMs = rules.heartbeatIntervalMs(topics.groupConfigs(group.groupId()));

@@ -37,7 +37,10 @@ public final class StreamsTopologies {
                                 .toList());
     }
 
-    /** Sorts the groups, because clients send them in hash order and equal topologies must compare equal. */
+    /**
+     * Converts and sorts the copartition groups. Clients send them in hash order, and equal topologies must compare
+     * equal.
+     */
     private static List<Copartitioned> copartitioned(List<StreamsGroupHeartbeatRequestData.CopartitionGroup> groups) {
         return groups.stream()
                 .map(group -> new Copartitioned(

@@ -19,7 +19,7 @@ public final class RemoteLogCodec {
         return out.toBytes();
     }
 
-    /** Decodes the spans that begin at {@code from}. */
+    /** Decodes a list of spans (offset ranges in the remote store) that starts at byte {@code from}. */
     public static List<RemoteSpan> decode(byte[] bytes, int from) {
         return readSpans(new ByteReader(bytes, from, bytes.length));
     }

@@ -45,7 +45,7 @@ final class Cleanables {
             OptionalDouble ratio = partition.log().dirtyRatio(partition.leader().highWatermark(), nowMs);
             return ratio.orElse(-1);
         } catch (StorageException offline) {
-            return -1; // the next read or write reports the offline log
+            return -1; // the log is offline; its next read or write reports that
         }
     }
 

@@ -40,7 +40,7 @@ final class Deletions {
      */
     private static final long MAX_SYNC_WAIT_MS = 30_000;
 
-    /** A request that waits for its reply. */
+    /** A DeleteRecords request that waits for its reply. */
     private final class Pending extends DeadlineWheel.Deadline {
         private final Call<?> call;
         private final DeleteRecords.Result[] results;

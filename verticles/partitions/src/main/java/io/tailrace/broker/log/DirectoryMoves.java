@@ -102,7 +102,9 @@ final class DirectoryMoves {
     void step() {
         report();
         if (copying || isWaiting || stopping || partitions.brokerEpoch() < 0) {
-            return; // until the node is registered, its metadata may lack the throttle rate
+            // Until the node is registered, its metadata may be too old to have the throttle rate, so nothing is
+            // copied.
+            return;
         }
         long nowMs = System.currentTimeMillis();
         long openAtMs = ports.movePace().openAtMs(ports.metadata().image(), nowMs);

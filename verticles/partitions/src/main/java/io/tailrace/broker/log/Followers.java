@@ -56,7 +56,7 @@ final class Followers {
      */
     private final Map<PartitionKey, String> refusals = new HashMap<>();
 
-    /** The records of the response that is being applied. */
+    /** The records of the leader's fetch response that is being applied to the current partition. */
     private ByteBuffer records = NO_RECORDS;
 
     Followers(

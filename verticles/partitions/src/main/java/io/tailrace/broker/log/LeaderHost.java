@@ -188,7 +188,7 @@ final class LeaderHost {
                 step(partition, new LeaderEvent.Staged<>(ticket, request.acks(), appended.endOffset()), nowMs);
             }
             case AppendResult.Duplicate old -> {
-                touched.add(partition, 0); // the original batch may not be synced yet
+                touched.add(partition, 0); // nothing was appended, but the original batch may still need a sync
                 order.accepted(part);
                 ticket.staged(old.baseOffset(), old.logAppendTimeMs(), partition.startOffset());
                 step(partition, new LeaderEvent.Staged<>(ticket, request.acks(), old.endOffset()), nowMs);

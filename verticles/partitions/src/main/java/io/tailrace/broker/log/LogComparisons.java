@@ -254,7 +254,8 @@ final class LogComparisons {
         List<Future<?>> responses = new ArrayList<>();
         byNode.forEach((node, parts) -> responses.add(ask(node, parts)));
         return Future.all(responses).onSuccess(all -> {
-            // Ignore the responses for elections whose replica set has changed since the request.
+            // Ignore the comparison results of partitions whose replica set or leadership has changed since the request
+            // was sent.
             compared.entrySet()
                     .removeIf(it -> !isCurrent(it.getKey()) || !it.getValue().equals(it.getKey().replicas));
             if (!compared.isEmpty()) {

@@ -33,8 +33,8 @@ public final class LogMemoryShare {
     }
 
     /**
-     * Returns how many producers a shard remembers if it keeps {@code logs} logs in memory. Producers may use a quarter
-     * as much memory as the logs, which is an eighth of the heap.
+     * Returns how many producer states a shard may keep if it keeps {@code logs} logs in memory. They may use a quarter
+     * as much memory as the logs, that is, an eighth of the heap.
      */
     static int producersOfShard(int logs) {
         return Math.clamp((long) logs * LOG_BYTES / 4 / PRODUCER_BYTES, MIN_PRODUCERS, Integer.MAX_VALUE);

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
-/** Receives the metrics of log shards. All shards call it on their threads, so implementations must only count. */
+/**
+ * Receives the metrics of log shards. All shards call it on their own threads, so implementations must be thread-safe
+ * and must not block.
+ */
 public interface LogMetrics {
 
     int LOCAL_DISK = -1;

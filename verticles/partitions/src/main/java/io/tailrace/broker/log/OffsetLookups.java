@@ -26,7 +26,7 @@ final class OffsetLookups {
 
     private static final long RETRY_MS = 20;
 
-    /** A request that waits for its reply. */
+    /** A ListOffsets request that waits until a new leader knows its high watermark. */
     private final class Pending extends DeadlineWheel.Deadline {
         private final Call<?> call;
         private final ListOffsets request;

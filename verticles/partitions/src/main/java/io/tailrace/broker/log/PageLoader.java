@@ -88,6 +88,6 @@ final class PageLoader {
 
     /** Call this when all loads have completed. */
     void close() {
-        thread.shutdown(); // an interrupt would close the file that is being read
+        thread.shutdown(); // not shutdownNow(): an interrupt would close the file that is being read
     }
 }

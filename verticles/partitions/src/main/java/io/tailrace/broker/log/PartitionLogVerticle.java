@@ -342,7 +342,8 @@ public final class PartitionLogVerticle extends VerticleBase {
         replies.flush();
         setAlarm();
 
-        // 4. Do the slow work last, so that it delays no reply: unload idle logs, and sync on this thread.
+        // 4. Do the slow work last, so that it delays no reply: unload idle logs, and run a sync if it was left to this
+        // thread.
         partitions.unloadIdleLogs(nowMs);
         commit.syncInPlace();
     }
@@ -407,7 +408,8 @@ public final class PartitionLogVerticle extends VerticleBase {
                     turn();
                     backPressure.flush(System.currentTimeMillis());
                     endTurn(System.currentTimeMillis());
-                    partitions.onImage(System.currentTimeMillis()); // deletes the logs of topics that were just deleted
+                    // apply the newest metadata, to delete the logs of just deleted topics
+                    partitions.onImage(System.currentTimeMillis());
                     endTurn(System.currentTimeMillis());
                     return commit.idle();
                 })

@@ -14,17 +14,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Handles the batches of an idempotent producer that were in flight behind a rejected one.
  *
- * <p><b>They get the same retriable error.</b> A connection runs several requests at once, so the cause of the first
- * error can be gone when the next batch arrives. After OUT_OF_ORDER_SEQUENCE_NUMBER, librdkafka would take a new epoch for
- * all partitions and send stored batches again as new ones.
+ * <p><b>They get the same retriable error as the rejected batch.</b> A connection has several requests in flight, so
+ * the cause of the first error may be gone when the next batch arrives. That batch would get
+ * OUT_OF_ORDER_SEQUENCE_NUMBER, after which librdkafka bumps its epoch for all partitions and resends batches that are
+ * already stored, as duplicates.
  *
- * <p><b>They must not be appended first.</b> A log accepts any sequence from an unknown producer. That is right after its
- * topic was recreated or the producer expired. It is wrong in two cases:
+ * <p><b>They must not be appended before the rejected batch.</b> A log accepts any sequence from an unknown producer.
+ * That is correct if the topic was recreated, or the producer's state has expired. It is wrong in two cases:
  *
  * <ul>
  *   <li>This node has just rejected an earlier batch ({@link RefusedBatches}), which the producer will send again.
- *   <li>The leader has changed, and the producer got its id after this node opened the partition. Another leader may have
- *       rejected its first batch, which must have sequence 0.
+ *   <li>The leader has changed, and the producer got its id after this node opened the partition. Another leader may
+ *       have rejected its first batch, which must have sequence 0.
  * </ul>
  */
 final class ProducerOrder {

@@ -20,7 +20,10 @@ final class FetchOrder {
     /** The partitions that have received records and may have more to copy, the most recent last. */
     private final Set<PartitionKey> served = new LinkedHashSet<>();
 
-    /** Returns the positions in the order in which the fetch must list them. */
+    /**
+     * Returns the partitions' fetch positions in the order in which the request must list them: those that were served
+     * most recently come last.
+     */
     List<FollowerTurn.Position> of(List<FollowerTurn.Position> positions) {
         if (served.isEmpty()) {
             return positions;

@@ -80,7 +80,10 @@ final class LeaderFetcher {
     private boolean idle;
     private long timerId = -1;
 
-    /** Releases the buffer of the response that the shards are processing. */
+    /**
+     * Releases the buffer that holds the leader's last response. It is run when the shards have finished with that
+     * response.
+     */
     private Runnable held = NO_RESPONSE;
 
     /** @param pace shared by the fetchers of this node, all on one context */
@@ -182,7 +185,10 @@ final class LeaderFetcher {
         }
     }
 
-    /** Fetches the partitions that are not throttled. The others are fetched after their pause. */
+    /**
+     * Sends a fetch for the partitions that no rate limit holds back. The throttled ones are fetched when their limit
+     * allows it again.
+     */
     private void fetchUnthrottled(
             List<FollowerTurn.Position> positions, boolean hasParked, long retryAtMs, long nowMs) {
         long openAtMs = pace.openAtMs(nowMs);

@@ -123,7 +123,7 @@ public final class LinkReplicaTransport implements ReplicaTransport {
             FollowerLink link = new FollowerLink(stream, server, this);
             open.add(link);
             if (ended) {
-                link.close(); // it was accepted during the shutdown
+                link.close(); // the connection was accepted during the shutdown
             }
         }
 

@@ -126,7 +126,7 @@ final class MovePieces {
         if (waiting.isEmpty()) {
             return Long.MAX_VALUE;
         }
-        // A clock that was set back must not lengthen the pause.
+        // If the system clock was set back, the pause before the next fetch of moving replicas must not get longer.
         pauseEndMs = Math.min(pauseEndMs, nowMs + MAX_PAUSE_MS);
         return Math.min(Math.max(pauseEndMs, pace.nextMoveAtMs(nowMs)), nowMs + RECHECK_MS);
     }

@@ -39,7 +39,10 @@ public final class ReplicaFetcherVerticle extends VerticleBase {
         return Future.succeededFuture();
     }
 
-    /** Coalesces a burst of images into one update. */
+    /**
+     * Schedules the update to the newest cluster metadata. If several images arrive before it runs, only the last one
+     * is applied.
+     */
     private void scheduleImage() {
         if (!imageScheduled) {
             imageScheduled = true;

@@ -16,12 +16,12 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encrypts and decrypts the bytes of a TLS connection after its handshake, with fewer copies than Netty's {@code
- * SslHandler}.
+ * Encrypts and decrypts the bytes of a TLS connection after its handshake, with fewer copies than Netty's
+ * {@code SslHandler}.
  *
- * <p>The JVM's {@link SSLEngine} still does all of the protocol. It is fastest on arrays, so each record passes through
- * one array that stays in the processor's cache. Plaintext goes straight into the frame that it belongs to, and
- * ciphertext reaches the socket in large pieces.
+ * <p>The JVM's {@link SSLEngine} still does all of the protocol. It is fastest on heap arrays, so each TLS record
+ * passes through one reused array that stays in the CPU cache. Received data is decrypted straight into the buffer of
+ * the message that it belongs to, and ciphertext reaches the socket in large pieces.
  *
  * <p>The {@code SslHandler} stays in the pipeline, and closes the connection. It must hold no unread or unsent bytes
  * when this class takes over. Confined to one event loop.
