@@ -20,13 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes and syncs the batches of a shard: one write per partition and turn, and one sync for all writes made during
- * the last sync.
+ * Writes and syncs the batches of a shard: one write per partition for all requests that were handled together, and one
+ * sync for all writes made during the previous sync.
  *
  * <p>A sync runs on its own thread, so the shard keeps accepting requests; their batches go into the next sync. If no
  * request waits and the disk is fast and idle, the shard syncs on its own thread after sending its replies. Waking
- * another thread would cost as much as that sync. One sync runs at a time. A failed sync is never retried, because the
- * kernel may have dropped the pages (fsyncgate); its logs go offline.
+ * another thread would cost as much as such a fast sync. One sync runs at a time. A failed sync is never retried,
+ * because the kernel may have dropped the pages (fsyncgate); its logs go offline.
  */
 final class GroupCommit {
 
@@ -70,7 +70,10 @@ final class GroupCommit {
     /** The end of the last sync, by {@link System#nanoTime}. */
     private long endedNanos = System.nanoTime();
 
-    /** The sync that {@link #syncInPlace} is to run. */
+    /**
+     * The sync that the shard will run on its own thread once it has sent its replies, or null. See
+     * {@link #syncInPlace}.
+     */
     private @Nullable Runnable inPlace;
 
     /** Completed when no sync is running any more. */
@@ -96,7 +99,8 @@ final class GroupCommit {
     }
 
     /**
-     * Writes the batches of the turn. Unless a sync is running, it starts one, or leaves one for {@link #syncInPlace}.
+     * Writes the batches that were appended since the last call, and starts their sync unless one is running. The sync
+     * runs on the sync thread, or is left for {@link #syncInPlace}.
      *
      * @param isQuiet true if no request waits for the shard's thread
      * @param afterSync runs on the shard's thread after the sync
@@ -114,7 +118,10 @@ final class GroupCommit {
         return syncing;
     }
 
-    /** Runs the sync that the turn has left to this thread, if any. Call this after sending the turn's replies. */
+    /**
+     * Runs the pending sync on the shard's own thread, if {@link #endTurn} has chosen that over the sync thread. Call
+     * this after sending the replies, so that they do not wait for it.
+     */
     void syncInPlace() {
         Runnable due = inPlace;
         if (due != null) {
@@ -124,7 +131,8 @@ final class GroupCommit {
     }
 
     /**
-     * Ends a turn even if nothing was appended, for syncs that are due by time and for data that a crash left unsynced.
+     * Starts the syncs that no append has triggered: those of logs whose flush interval has passed, and of data that a
+     * crash has left unsynced.
      */
     void endIdleTurn(long nowMs, Runnable afterSync) {
         TurnEnd end = shardLog.endTurn(nowMs);
@@ -155,7 +163,10 @@ final class GroupCommit {
         tidyJournal();
     }
 
-    /** Creates and frees the journal's files, on a thread that no append waits for. */
+    /**
+     * Starts the background work of the write-ahead journal: creating its next files, and freeing old ones. It runs on
+     * a separate thread, so that no append waits for it.
+     */
     void tidyJournal() {
         SyncTicket ticket = shardLog.backgroundTicket();
         if (ticket.isEmpty()) {
@@ -194,8 +205,8 @@ final class GroupCommit {
     }
 
     /**
-     * Returns true if syncs are fast and do not follow each other closely. When they do, accepting requests during a
-     * sync gains more than the switch to another thread costs.
+     * Returns true if syncs are fast and infrequent, so that the shard should run the next one on its own thread. If
+     * they follow each other closely, it gains more by accepting requests while another thread syncs.
      */
     private boolean isDiskQuickAndIdle() {
         return averageNanos < MAX_IN_PLACE_NANOS && System.nanoTime() - endedNanos > averageNanos;

@@ -109,9 +109,9 @@ public final class ReplicaServerVerticle extends VerticleBase {
     }
 
     /**
-     * Returns the size limit for each partition of a fetch. A few busy partitions may fill the whole response, since
-     * the follower gets only one per round trip. Under a throttle the limit stays small, because a larger response
-     * causes a longer pause.
+     * Returns the size limit for each partition of a follower's fetch. With few partitions, each may use an equal share
+     * of the whole response, because the follower gets only one response per round trip. Under a throttle the limit
+     * stays small, because a larger response causes a longer pause.
      */
     private int maxPartitionBytes(ReplicaMessage.Fetch fetch) {
         int share = Math.min(fetch.maxBytes(), MAX_BYTES)
