@@ -26,6 +26,7 @@ final class IndexFile {
     private int entriesInFile;
     private boolean isInFile;
     private @Nullable ByteBuffer pending;
+    private PageStarts pageStarts = PageStarts.NONE;
 
     /**
      * @param sizeBytes the file's current size, or -1 if it does not exist. A torn last entry is ignored and
@@ -59,6 +60,12 @@ final class IndexFile {
     int intAt(int entry, int field) {
         int inPending = entry - entriesInFile;
         return inPending >= 0 ? pending().getInt(inPending * entryBytes + field) : page.intAt(this, entry, field);
+    }
+
+    /** Returns the cache for searches in an offset index, with room for the current entries. */
+    PageStarts pageStarts() {
+        pageStarts = pageStarts.withRoomFor(count());
+        return pageStarts;
     }
 
     /** Returns a buffer with space for one entry, which the caller must write. */
@@ -103,6 +110,7 @@ final class IndexFile {
 
     /** Keeps the first {@code count} entries. */
     void truncate(int count) {
+        pageStarts = PageStarts.NONE;
         if (count >= entriesInFile) {
             ByteBuffer buffer = pending;
             if (buffer != null) {
@@ -120,6 +128,7 @@ final class IndexFile {
     void close() {
         page.invalidate(this);
         pending = null;
+        pageStarts = PageStarts.NONE;
         handle.close();
     }
 

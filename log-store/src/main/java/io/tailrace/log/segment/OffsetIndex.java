@@ -21,6 +21,11 @@ final class OffsetIndex {
 
     static final int ENTRY_BYTES = 8;
 
+    /** The byte positions of the two fields in an entry. */
+    static final int OFFSET = 0;
+
+    static final int POSITION = 4;
+
     private final long baseOffset;
     private final IndexFile file;
 
@@ -38,21 +43,21 @@ final class OffsetIndex {
     }
 
     long offsetAt(int entry) {
-        return baseOffset + file.intAt(entry, 0);
+        return baseOffset + file.intAt(entry, OFFSET);
     }
 
     int positionAt(int entry) {
-        return file.intAt(entry, 4);
+        return file.intAt(entry, POSITION);
     }
 
     /** Returns the last entry whose offset is at most {@code offset}, or -1. */
     int floorOffset(long offset) {
-        return Bisection.first(file.count(), entry -> offsetAt(entry) > offset) - 1;
+        return file.pageStarts().firstAbove(file.count(), OFFSET, offset - baseOffset, file::intAt) - 1;
     }
 
     /** Returns the last entry whose position is at most {@code position}, or -1. */
     int floorPosition(long position) {
-        return Bisection.first(file.count(), entry -> positionAt(entry) > position) - 1;
+        return file.pageStarts().firstAbove(file.count(), POSITION, position, file::intAt) - 1;
     }
 
     /**

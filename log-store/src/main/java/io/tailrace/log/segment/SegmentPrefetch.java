@@ -30,13 +30,25 @@ public final class SegmentPrefetch implements Prefetch {
      */
     private static final int MAX_ABORTED_INDEXES = 2;
 
-    /**
-     * A snapshot of one of the segment's indexes, for the prefetching thread.
-     *
-     * @param file null if all entries are in memory
-     * @param pending the entries after those of the file
-     */
-    record Index(@Nullable SharedFile file, int entryBytes, int entriesInFile, ByteBuffer pending) {
+    /** A snapshot of one of the segment's indexes, for the prefetching thread. It keeps the page that it has read last. */
+    static final class Index {
+        private final @Nullable SharedFile file;
+        private final int entryBytes;
+        private final int entriesInFile;
+        private final ByteBuffer pending;
+        private ByteBuffer page = ByteBuffer.allocate(0);
+        private int pageNumber = -1;
+
+        /**
+         * @param file null if all entries are in memory
+         * @param pending the entries after those of the file
+         */
+        Index(@Nullable SharedFile file, int entryBytes, int entriesInFile, ByteBuffer pending) {
+            this.file = file;
+            this.entryBytes = entryBytes;
+            this.entriesInFile = entriesInFile;
+            this.pending = pending;
+        }
 
         int count() {
             return entriesInFile + pending.limit() / entryBytes;
@@ -49,8 +61,11 @@ public final class SegmentPrefetch implements Prefetch {
             // Read the whole index page and not just the entry, because the shard's own search will read whole pages,
             // which must then be cached.
             int perPage = IndexPage.PAGE_BYTES / entryBytes;
-            ByteBuffer page = ByteBuffer.allocate(IndexPage.PAGE_BYTES);
-            file.file().read(page, (long) (entry / perPage) * IndexPage.PAGE_BYTES);
+            if (entry / perPage != pageNumber) {
+                pageNumber = entry / perPage;
+                page = ByteBuffer.allocate(Math.min(perPage, entriesInFile - pageNumber * perPage) * entryBytes);
+                file.file().read(page, (long) pageNumber * IndexPage.PAGE_BYTES);
+            }
             return page.slice(entry % perPage * entryBytes, entryBytes);
         }
     }
@@ -60,6 +75,7 @@ public final class SegmentPrefetch implements Prefetch {
     private final SharedFile log;
     private final long segmentBytes;
     private final Index offsets;
+    private final PageStarts pageStarts;
     private final @Nullable Index times;
     private final long timestampMs;
     private final long relativeOffset;
@@ -73,6 +89,7 @@ public final class SegmentPrefetch implements Prefetch {
         this.relativeOffset = offset - segment.baseOffset();
         this.maxBytes = maxBytes;
         this.timestampMs = timestampMs;
+        this.pageStarts = segment.offsets().file().pageStarts();
         try {
             this.log = hold(segment.log().share());
             this.offsets = hold(segment.offsets().file().share());
@@ -173,22 +190,24 @@ public final class SegmentPrefetch implements Prefetch {
      * completely.
      */
     private void locate(long firstOffset, long lastOffset) {
-        int afterFirst = entryAbove(firstOffset);
-        int afterLast = lastOffset == firstOffset ? afterFirst : entryAbove(lastOffset);
+        int afterFirst = entryAbove(OffsetIndex.OFFSET, firstOffset);
+        int afterLast = lastOffset == firstOffset ? afterFirst : entryAbove(OffsetIndex.OFFSET, lastOffset);
         position = afterFirst == 0 ? 0 : positionAt(afterFirst - 1);
         long last = Math.max(positionAt(afterLast) + maxBytes, positionAt(afterLast + 1)) + MARGIN_BYTES;
         end = Math.min(Math.min(last, position + maxBytes + MAX_EXTRA_BYTES), segmentBytes);
-        // This search runs only for its side effect: it caches the index pages that the read will search to apply
+        // These searches run only for their side effect: they cache the index pages that the read will search to apply
         // maxBytes.
-        Bisection.first(offsets.count(), entry -> positionAt(entry) > end);
+        entryAbove(OffsetIndex.POSITION, position + maxBytes);
+        entryAbove(OffsetIndex.POSITION, end);
     }
 
-    private int entryAbove(long offset) {
-        return Bisection.first(offsets.count(), entry -> offsets.entry(entry).getInt(0) > offset);
+    private int entryAbove(int field, long value) {
+        return pageStarts.firstAbove(offsets.count(), field, value, (entry, at) -> offsets.entry(entry)
+                .getInt(at));
     }
 
     private long positionAt(int entry) {
-        return entry < offsets.count() ? Math.max(0, offsets.entry(entry).getInt(4)) : segmentBytes;
+        return entry < offsets.count() ? Math.max(0, offsets.entry(entry).getInt(OffsetIndex.POSITION)) : segmentBytes;
     }
 
     @Override
