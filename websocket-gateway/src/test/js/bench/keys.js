@@ -9,7 +9,7 @@
 import { execFileSync, fork, spawn } from 'node:child_process';
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { Agent, request } from 'node:http';
 import { createConnection, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -239,7 +239,14 @@ async function tailrace(dir, part) {
   let node = await start();
   const create = (name, partitions = 6) => http(web, '/v1/admin/topics', { name, partitions });
   const value = (topic, key) => http(web, `/v1/topics/${topic}/value?key=${key}`);
-  const indexed = (topic) => until(() => value(topic, 'absent').then(() => true, () => false));
+  const list = (...path) => (existsSync(join(dir, ...path)) ? readdirSync(join(dir, ...path)) : []);
+  const indexFiles = () => list('key-indexes').map((partition) => list('key-indexes', partition).length);
+
+  /** Waits until the index has caught up, and its merges have left three files for each partition. */
+  async function indexed(topic) {
+    await until(() => value(topic, 'absent').then(() => true, () => false));
+    await until(() => Math.max(...indexFiles()) <= 3);
+  }
   const bytesOf = (pattern) => Number(execFileSync('sh', ['-c', `du -cb ${dir}/${pattern} | tail -1 | cut -f1`]));
 
   async function produce(topic, count, keyOf) {
@@ -296,7 +303,7 @@ async function tailrace(dir, part) {
     }
     for (const [kind, { samples }] of Object.entries(kinds)) {
       const median = (field) => samples.map((it) => it[field]).sort((a, b) => a - b)[samples.length >> 1];
-      report(`tailrace reads for ${kind}, ${millions * KEYS} records`, { calls: median('calls'), kiB: median('kiB'), batchKiB: median('batchKiB'), wrong: samples.filter((it) => it.wrong).length });
+      report(`tailrace reads for ${kind}, ${millions * KEYS} records`, { calls: median('calls'), maxCalls: Math.max(...samples.map((it) => it.calls)), kiB: median('kiB'), batchKiB: median('batchKiB'), wrong: samples.filter((it) => it.wrong).length });
     }
     report('tailrace index', { files: Number(execFileSync('sh', ['-c', `ls ${dir}/key-indexes/*/*.keys | wc -l`])), indexMB: bytesOf('key-indexes') / 1e6, logMB: bytesOf('inbox-*') / 1e6, residentMiB: node.residentMiB });
   }
@@ -322,8 +329,11 @@ async function tailrace(dir, part) {
   }
 
   async function growth() {
+    let maxFilesOfPartition = 0;
+    const sampler = setInterval(() => (maxFilesOfPartition = Math.max(maxFilesOfPartition, ...indexFiles())), 20);
     const cpuSeconds = await node.cpuOf(() => fill('inbox', 9).then(() => indexed('inbox')));
-    report(`tailrace produce of ${9 * KEYS} records with the index`, { cpuSeconds });
+    clearInterval(sampler);
+    report(`tailrace produce of ${9 * KEYS} records with the index`, { cpuSeconds, maxFilesOfPartition });
     await readsOfKeys(10);
   }
 

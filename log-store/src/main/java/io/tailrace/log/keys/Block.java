@@ -47,6 +47,7 @@ final class Block {
 
     private int termLength;
     private long offset;
+    private boolean repeatsTerm;
 
     /** Creates a block to {@link #read} into. */
     Block() {}
@@ -69,6 +70,11 @@ final class Block {
         return offset;
     }
 
+    /** Returns true if the current entry is stored as a further offset of the previous entry's term. */
+    boolean repeatsTerm() {
+        return repeatsTerm;
+    }
+
     /** Compares the current entry with another one. */
     int compareTo(byte[] otherTerm, int otherLength, long otherOffset) {
         int order = Arrays.compareUnsigned(term, 0, termLength, otherTerm, 0, otherLength);
@@ -78,11 +84,20 @@ final class Block {
     /** Loads a block, and puts the cursor before its first entry. */
     void read(DiskFile file, Run run, int number) {
         baseOffset = run.from();
+        load(file, number, run.hasRestarts());
+    }
+
+    /** Like {@link #read}, for a block of the unfinished run for which this block was created. */
+    void readBack(DiskFile file, int number) {
+        load(file, number, true);
+    }
+
+    private void load(DiskFile file, int number, boolean hasRestarts) {
         if (file.read(fields.clear(), (long) number * BYTES) != BYTES || fields.getInt(0) != checksum(number)) {
             throw new StorageException(StorageException.Kind.CORRUPT, "block " + number + " of a key index is damaged");
         }
         end = fields.getShort(END);
-        restarts = run.hasRestarts() ? MAX_RESTARTS : 0;
+        restarts = hasRestarts ? MAX_RESTARTS : 0;
         while (restarts > 0 && fields.getShort(slot(restarts)) == 0) {
             restarts--;
         }
@@ -115,7 +130,7 @@ final class Block {
         return fields.getInt(FIRST_CHILD) + child;
     }
 
-    /** @param restart counts from 1; 0 is the first entry */
+    /** Puts the cursor before the entry at a restart. Restarts count from 1, and 0 stands for the first entry. */
     private void moveTo(int restart) {
         position = restart == 0 ? ENTRIES : fields.getShort(slot(restart));
         passed = restart == 0 ? 0 : fields.getShort(slot(restart) + Short.BYTES);
@@ -131,7 +146,8 @@ final class Block {
             return false;
         }
         long head = getVarlong();
-        if ((head & 1) == 0) {
+        repeatsTerm = (head & 1) == 0;
+        if (repeatsTerm) {
             offset += head >>> 1;
         } else {
             int shared = (int) (head >>> 1);
@@ -189,7 +205,7 @@ final class Block {
         moveTo(0);
     }
 
-    /** Includes the block's place, so that a block in the wrong place counts as damaged. */
+    /** Returns the checksum of the block. It includes the block's number and run, so that a block in the wrong place counts as damaged. */
     private int checksum(int number) {
         CRC32C crc = new CRC32C();
         crc.update(bytes, FIRST_CHILD, BYTES - FIRST_CHILD);

@@ -2,20 +2,13 @@
 package io.tailrace.log.keys;
 
 import io.tailrace.log.disk.Disk;
-import io.tailrace.log.disk.DiskFile;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.protocol.record.RecordBatchView;
 import io.tailrace.protocol.record.RecordView;
 import io.tailrace.protocol.record.SnappyBlocks;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
@@ -26,9 +19,9 @@ import org.apache.kafka.common.utils.internals.CloseableIterator;
 /**
  * Finds the offsets of keys in one partition. The caller feeds it the log's committed batches in order, and reads the records itself.
  *
- * <p>The index is a chain of {@link Run} files with adjoining offset ranges, followed by a buffer in memory. A full buffer becomes a run,
- * and small runs are merged. Entries are never removed from a run: compaction, retention and aborted transactions only make an entry
- * point to no record.
+ * <p>The index is a chain of {@link Run} files with adjoining offset ranges, followed by a buffer in memory. A full buffer becomes a run.
+ * The caller {@linkplain #merge merges} the runs in short steps between look-ups, which keeps their number constant. Compaction and aborted
+ * transactions remove no entries: they only make an entry point to no record.
  *
  * <p>The files are derived data and are not synced. What a crash tears fails its checksum, and is indexed again. Methods throw
  * {@link StorageException}; after kind CORRUPT the caller must {@link #reset} the index. Not thread-safe.
@@ -37,17 +30,11 @@ public final class KeyIndex {
 
     public static final int NO_EPOCH = -1;
 
-    /** The minimum number of runs in a merge; fewer are not worth it. */
-    private static final int MIN_MERGED_RUNS = 4;
-
     /** The buffer is written after this much of the log, however few keys it has, so that a restart rereads little. */
     private static final long MAX_BUFFERED_LOG_BYTES = 64 << 20;
 
-    private final Disk disk;
-    private final Path directory;
     private final Config config;
-    private final OpenRuns openRuns;
-    private final List<Run> runs = new ArrayList<>();
+    private final RunChain chain;
     private RecentKeys recent = new RecentKeys();
     private long recentFrom;
     private long recentLogBytes;
@@ -56,36 +43,25 @@ public final class KeyIndex {
 
     /**
      * @param bufferBytes the heap at which the buffer is written
-     * @param runBytes runs are merged up to this size, which bounds the time of one merge
+     * @param leavesPerStep the number of blocks that one step of a merge writes, which bounds the time that a look-up waits for it
      * @param recordBytes the largest record that is decompressed; the rest of its batch is skipped, as readers do
      * @param minFreeBytes nothing is written while the disk has less space
      */
-    public record Config(long bufferBytes, long runBytes, int recordBytes, long minFreeBytes) {}
+    public record Config(long bufferBytes, int leavesPerStep, int recordBytes, long minFreeBytes) {}
 
     /** Opens the index in a directory, which is created with the first run. Files that do not continue the chain are deleted. */
     public KeyIndex(Disk disk, Path directory, Config config, OpenRuns openRuns) {
-        this.disk = disk;
-        this.directory = directory;
         this.config = config;
-        this.openRuns = openRuns;
-        List<String> names = disk.list(directory);
-        names.stream()
-                .flatMap(name -> Run.load(disk, directory, name).stream())
-                .sorted(Comparator.comparingLong(Run::from).thenComparingLong(run -> -run.until()))
-                .forEachOrdered(run -> {
-                    if (runs.isEmpty() || run.from() == endOffset) {
-                        runs.add(run);
-                        endOffset = run.until();
-                        lastEpoch = run.lastEpoch();
-                    }
-                });
+        this.chain = new RunChain(disk, directory, config, openRuns);
+        if (!chain.runs().isEmpty()) {
+            endOffset = chain.runs().getLast().until();
+            lastEpoch = chain.runs().getLast().lastEpoch();
+        }
         recentFrom = endOffset;
-        Set<String> kept = runs.stream().map(Run::name).collect(Collectors.toSet());
-        deleteDurably(names.stream().filter(name -> !kept.contains(name)).toList());
     }
 
     public long startOffset() {
-        return runs.isEmpty() ? recentFrom : runs.getFirst().from();
+        return chain.runs().isEmpty() ? recentFrom : chain.runs().getFirst().from();
     }
 
     /** Returns the offset at which to continue reading the log. */
@@ -104,57 +80,52 @@ public final class KeyIndex {
 
     /** Returns the size that the indexed batches had. If the log is now much smaller, most entries are stale. */
     public long logBytes() {
-        return recentLogBytes + runs.stream().mapToLong(Run::logBytes).sum();
+        return recentLogBytes + chain.runs().stream().mapToLong(Run::logBytes).sum();
     }
 
     /** Closes the open files. A later look-up opens them again. */
     public void closeFiles() {
-        runs.forEach(run -> openRuns.close(this, run));
+        chain.closeFiles();
     }
 
     /** Drops all entries. The index continues at this offset. */
     public void reset(long offset) {
-        closeFiles();
-        runs.clear();
         endOffset = offset;
         lastEpoch = NO_EPOCH;
         clearBuffer();
-        deleteDurably(disk.list(directory));
+        chain.clear();
     }
 
     /**
-     * Deletes run files and syncs the directory. A run of a truncated log must not come back after a crash, because
-     * newer runs would make it look valid.
+     * Tells the index where the log starts, so that it can drop the entries before that. Returns false if the index does not cover this
+     * offset, and was reset to it.
      */
-    private void deleteDurably(List<String> names) {
-        if (!names.isEmpty()) {
-            names.forEach(name -> disk.delete(directory.resolve(name)));
-            disk.syncDirectory(directory);
-        }
-    }
-
-    /** Deletes the runs that retention has emptied. Returns false if the index does not cover the log's start, and was reset to it. */
     public boolean retainFrom(long logStartOffset) {
         if (logStartOffset < startOffset() || logStartOffset > endOffset) {
             reset(logStartOffset);
             return false;
         }
-        while (!runs.isEmpty() && runs.getFirst().until() <= logStartOffset) {
-            openRuns.close(this, runs.getFirst());
-            disk.delete(directory.resolve(runs.removeFirst().name()));
-        }
+        chain.retainFrom(logStartOffset);
         return true;
     }
 
-    /** Indexes whole batches that a read at {@link #endOffset} returned. */
+    /** Returns true if the index has its maximum number of runs, and accepts no records until a merge has finished. */
+    public boolean isFull() {
+        return chain.isFull();
+    }
+
+    /** Indexes whole batches that a read at {@link #endOffset} returned. It stops early, even within a batch, if the index {@link #isFull}. */
     public void add(ByteBuffer batches) {
         RecordBatchView batch = new RecordBatchView().over(batches);
         try (BufferSupplier buffers = BufferSupplier.create()) {
-            while (batch.next()) {
-                if (batch.nextOffset() > endOffset) {
-                    if (!batch.isControl()) {
-                        add(batch, buffers);
-                    }
+            while (!isFull() && batch.next()) {
+                if (batch.nextOffset() <= endOffset) {
+                    continue;
+                }
+                if (!batch.isControl()) {
+                    add(batch, buffers);
+                }
+                if (!isFull()) {
                     endOffset = batch.nextOffset();
                     lastEpoch = batch.partitionLeaderEpoch();
                     recentLogBytes += batch.sizeInBytes();
@@ -180,7 +151,7 @@ public final class KeyIndex {
 
     private void addUncompressed(RecordBatchView batch) {
         int epoch = batch.partitionLeaderEpoch();
-        for (RecordView record = new RecordView(batch); record.next(); ) {
+        for (RecordView record = new RecordView(batch); !isFull() && record.next(); ) {
             if (record.keyLength() >= 0) {
                 add(batch.buffer(), record.keyPosition(), record.keyLength(), record.offset(), epoch);
             }
@@ -192,7 +163,7 @@ public final class KeyIndex {
         RecordBatch batch =
                 MemoryRecords.readableRecords(view.slice()).batchIterator().next();
         try (CloseableIterator<Record> records = batch.streamingIterator(buffers, config.recordBytes())) {
-            while (records.hasNext()) {
+            while (!isFull() && records.hasNext()) {
                 Record record = records.next();
                 if (record.hasKey()) {
                     ByteBuffer key = record.key();
@@ -206,6 +177,9 @@ public final class KeyIndex {
         if (offset >= endOffset) {
             if (recent.heapBytes() >= config.bufferBytes()) {
                 flush();
+                if (isFull()) {
+                    return;
+                }
             }
             recent.add(buffer, keyPosition, keyLength, offset);
             endOffset = offset + 1;
@@ -213,12 +187,11 @@ public final class KeyIndex {
         }
     }
 
-    /** Writes the buffer as a run. */
+    /** Writes the buffer as a run. The chain always has room for it, because the buffer of a full index stays empty. */
     public void flush() {
         if (endOffset > recentFrom) {
-            runs.add(write(recentFrom, recentLogBytes, recent::writeTo));
+            chain.append(recent.entries(), recentFrom, endOffset, lastEpoch, recentLogBytes);
             clearBuffer();
-            merge();
         }
     }
 
@@ -228,55 +201,23 @@ public final class KeyIndex {
         recentLogBytes = 0;
     }
 
-    /** Merges the newest runs if they outweigh the oldest of them, so an entry is rewritten a logarithmic number of times. */
-    private void merge() {
-        int first = runs.size();
-        long newerBytes = 0;
-        for (int i = runs.size() - 1; i >= 0 && newerBytes + runs.get(i).sizeBytes() <= config.runBytes(); i--) {
-            if (2 * runs.get(i).sizeBytes() <= newerBytes) {
-                first = i;
-            }
-            newerBytes += runs.get(i).sizeBytes();
-        }
-        List<Run> tail = runs.subList(first, runs.size());
-        if (tail.size() < MIN_MERGED_RUNS) {
-            return;
-        }
-        List<Run> sources = List.copyOf(tail);
-        List<DiskFile> files = new ArrayList<>();
-        Run merged;
-        try {
-            sources.forEach(run -> files.add(open(run)));
-            long logBytes = sources.stream().mapToLong(Run::logBytes).sum();
-            merged = write(sources.getFirst().from(), logBytes, writer -> writer.merge(sources, files));
-        } finally {
-            files.forEach(DiskFile::close);
-        }
-        sources.forEach(run -> openRuns.close(this, run));
-        tail.clear();
-        runs.add(merged);
-        sources.forEach(run -> disk.delete(directory.resolve(run.name())));
+    /**
+     * Returns true if the caller should call {@link #merge}.
+     *
+     * @param isCatchingUp true if more batches are about to be added. Several runs then accumulate before a merge begins
+     */
+    public boolean needsMerge(boolean isCatchingUp) {
+        return chain.needsMerge(isCatchingUp);
     }
 
-    /** Writes a run that ends at {@link #endOffset}. */
-    private Run write(long from, long logBytes, Consumer<RunWriter> entries) {
-        disk.createDirectories(directory);
-        if (disk.usableBytes(directory) < config.minFreeBytes()) {
-            throw new StorageException(StorageException.Kind.NO_SPACE, "the disk has no space for " + directory);
-        }
-        Path path = directory.resolve(Run.name(from, endOffset));
-        try (DiskFile file = disk.open(path, Disk.OpenMode.TRUNCATE)) {
-            RunWriter writer = new RunWriter(file, from);
-            entries.accept(writer);
-            return writer.finish(endOffset, lastEpoch, logBytes);
-        } catch (StorageException e) {
-            disk.delete(path);
-            throw e;
-        }
-    }
-
-    private DiskFile open(Run run) {
-        return disk.open(directory.resolve(run.name()), Disk.OpenMode.READ);
+    /**
+     * Does one short step of merging runs or of freeing their space. Returns false if nothing is left to do, or if the disk has no room
+     * for a merge. In that case an index that {@link #isFull} throws a {@link StorageException} of kind NO_SPACE.
+     *
+     * @param isCatchingUp see {@link #needsMerge}
+     */
+    public boolean merge(boolean isCatchingUp) {
+        return chain.merge(isCatchingUp);
     }
 
     /**
@@ -296,8 +237,8 @@ public final class KeyIndex {
         if (query.newestFirst()) {
             recent.search(lookup, query);
         }
-        for (Run run : query.newestFirst() ? runs.reversed() : runs) {
-            if (!lookup.isFull() && run.from() < until && run.until() > from && !search(lookup, run)) {
+        for (Run run : query.newestFirst() ? chain.runs().reversed() : chain.runs()) {
+            if (!lookup.isFull() && run.from() < until && run.until() > from && !lookup.search(chain.reader(run))) {
                 long edge = query.newestFirst() ? run.until() : run.from();
                 return edge > from && edge < until ? Optional.of(lookup.hits(edge)) : Optional.empty();
             }
@@ -306,9 +247,5 @@ public final class KeyIndex {
             recent.search(lookup, query);
         }
         return Optional.of(lookup.hits(query.newestFirst() ? from : until));
-    }
-
-    private boolean search(Lookup lookup, Run run) {
-        return lookup.search(openRuns.reader(this, run, this::open));
     }
 }

@@ -5,11 +5,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Collects the offsets for one {@link KeyQuery}, and keeps those nearest to the end at which it starts. */
+/** Collects the offsets for one {@link KeyQuery}, and keeps the newest or oldest ones up to its limit. */
 final class Lookup {
 
-    /** The entries of a prefix are not in offset order, so all must be read. Beyond this many leaves, a scan of the log finds them sooner. */
-    private static final int MAX_PREFIX_LEAVES = 32;
+    /** The number of leaves that a prefix may match in any run; see {@link #maxPrefixLeaves}. */
+    private static final int MIN_PREFIX_LEAVES = 32;
 
     private final KeyQuery query;
     private final List<Term> terms;
@@ -33,7 +33,7 @@ final class Lookup {
         return size == query.limit();
     }
 
-    /** Returns true if the offset is in the query's range. */
+    /** Adds an offset if it is in the query's range, and returns true if it is. */
     boolean offer(long offset) {
         if (offset < query.from() || offset >= query.until()) {
             return false;
@@ -68,7 +68,7 @@ final class Lookup {
     /** Collects the offsets of a run. Returns false, and collects nothing, if a prefix matches too much of it. */
     boolean search(RunReader run) {
         for (Term term : terms) {
-            if (term.isPrefix() && lastLeaf(run, term) - firstLeaf(run, term) > MAX_PREFIX_LEAVES) {
+            if (term.isPrefix() && lastLeaf(run, term) - firstLeaf(run, term) > maxPrefixLeaves(run)) {
                 return false;
             }
         }
@@ -78,19 +78,35 @@ final class Lookup {
         return true;
     }
 
+    /**
+     * Returns the number of leaves above which a scan of the log finds a prefix sooner than the index. The entries of a prefix are not in
+     * offset order, so the index must read all of them, while a scan gets shorter as their share of the run grows. The two costs meet
+     * near the square root of the run's size.
+     */
+    private static int maxPrefixLeaves(RunReader run) {
+        return Math.max(MIN_PREFIX_LEAVES, (int) (4 * Math.sqrt(run.leaves())));
+    }
+
+    /** Collects the offsets of one term. It starts at the leaf with the term's last or first entry, and continues with its neighbours. */
     private void search(RunReader run, Term term) {
-        int first = firstLeaf(run, term);
-        int last = lastLeaf(run, term);
         byte[] lastTerm = term.last();
         int found = 0;
-        for (int i = 0; i <= last - first && (term.isPrefix() || found < query.limit()); i++) {
-            Block leaf = run.leaf(query.newestFirst() ? last - i : first + i);
+        int number = query.newestFirst() ? lastLeaf(run, term) : firstLeaf(run, term);
+        while (number >= 0 && number < run.leaves() && (term.isPrefix() || found < query.limit())) {
+            Block leaf = run.leaf(number);
             leaf.seek(term.bytes(), query.from());
-            while (leaf.next() && leaf.compareTo(lastTerm, lastTerm.length, query.until()) < 0) {
+            boolean hasEntry = leaf.next();
+            boolean isFirstLeaf = hasEntry && leaf.compareTo(term.bytes(), term.bytes().length, query.from()) <= 0;
+            for (; hasEntry && leaf.compareTo(lastTerm, lastTerm.length, query.until()) < 0; hasEntry = leaf.next()) {
                 if (term.matches(leaf.term(), leaf.termLength()) && offer(leaf.offset())) {
                     found++;
                 }
             }
+            boolean isLastLeaf = hasEntry;
+            if (query.newestFirst() ? isFirstLeaf : isLastLeaf) {
+                return;
+            }
+            number += query.newestFirst() ? -1 : 1;
         }
     }
 
@@ -102,7 +118,11 @@ final class Lookup {
         return run.leafFor(term.last(), query.until() - 1);
     }
 
-    /** @param edge the offset up to which, or down to which, all entries were searched */
+    /**
+     * Returns the collected offsets.
+     *
+     * @param edge the offset up to which, or down to which, all entries were searched
+     */
     KeyHits hits(long edge) {
         boolean isFull = isFull();
         List<Long> found = new ArrayList<>(size);

@@ -10,13 +10,13 @@ import java.util.Arrays;
  */
 final class RecentKeys {
 
-    /** An entry's share of {@link #starts}, {@link #offsets} and {@link #order}. */
+    /** The bytes that one entry takes in {@link #starts}, {@link #offsets} and {@link #order}. */
     private static final int ENTRY_BYTES = Integer.BYTES + Long.BYTES + Integer.BYTES;
 
-    /** Fewer entries are sorted by insertion. */
+    /** The minimum number of entries for a radix sort. Fewer are sorted by insertion. */
     private static final int MIN_RADIX_ENTRIES = 24;
 
-    /** One for each value of a byte, after one for the terms that have ended. */
+    /** The buckets of the radix sort: one for the terms that have no further byte, then one for each value of a byte. */
     private static final int BUCKETS = 257;
 
     /** The term of entry i is from {@code starts[i]} to before {@code starts[i + 1]}. */
@@ -31,7 +31,7 @@ final class RecentKeys {
 
     private int sorted;
 
-    /** Returns the most heap that arrays for these entries can take, as they grow by half. */
+    /** Returns an upper bound for the heap that the arrays take. A full array grows by half, so a third of it may be unused. */
     long heapBytes() {
         return (starts[size] + (long) size * ENTRY_BYTES) * 3 / 2;
     }
@@ -63,12 +63,21 @@ final class RecentKeys {
         }
     }
 
-    void writeTo(RunWriter writer) {
+    /** Returns all entries in ascending order. No entry may be added while they are read. */
+    RunWriter.Entries entries() {
         sort();
-        for (int i = 0; i < size; i++) {
-            int entry = order[i];
-            writer.add(terms, starts[entry], starts[entry + 1] - starts[entry], offsets[entry]);
-        }
+        return new RunWriter.Entries() {
+            private int next;
+
+            @Override
+            public boolean fill(Block leaf) {
+                for (; next < size && !leaf.isFull(); next++) {
+                    int entry = order[next];
+                    leaf.add(terms, starts[entry], starts[entry + 1] - starts[entry], offsets[entry]);
+                }
+                return next < size;
+            }
+        };
     }
 
     /** Returns how many of the first {@code count} sorted entries are less than a term and offset. */

@@ -48,6 +48,11 @@ record Run(int version, long from, long until, int lastEpoch, long logBytes, int
         return (long) blocks * Block.BYTES;
     }
 
+    /** Returns the share of this run's offsets that are below an offset, from 0 to 1. */
+    double shareBelow(long offset) {
+        return (double) (Math.clamp(offset, from, until) - from) / (until - from);
+    }
+
     /** Reads a file's trailer. Returns empty if the file is incomplete, or not a run of a known version. */
     static Optional<Run> load(Disk disk, Path directory, String name) {
         Matcher range = NAME.matcher(name);

@@ -2,46 +2,35 @@
 package io.tailrace.log.keys;
 
 import io.tailrace.log.disk.DiskFile;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.function.IntFunction;
 
-/** The open file of a {@link Run}. It caches inner nodes, so a look-up usually reads only a leaf. */
+/** The open file of a {@link Run}. Its inner nodes are cached, so a look-up usually reads only a leaf. */
 final class RunReader {
-
-    /** Enough for a run of 16 MiB with short keys. */
-    private static final int MAX_CACHED_NODES = 16;
 
     private final Run run;
     private final DiskFile file;
-    private final Map<Integer, Block> nodes = new HashMap<>();
+    private final IntFunction<Block> innerNodes;
     private final Block leaf = new Block();
     private int leafNumber = -1;
 
-    RunReader(Run run, DiskFile file) {
+    /** @param innerNodes returns the inner node with a block number, which is valid until the next call */
+    RunReader(Run run, DiskFile file, IntFunction<Block> innerNodes) {
         this.run = run;
         this.file = file;
+        this.innerNodes = innerNodes;
+    }
+
+    int leaves() {
+        return run.leaves();
     }
 
     /** Returns the number of the last leaf that starts at or before an entry, or of the first leaf. */
     int leafFor(byte[] term, long offset) {
         int number = run.blocks() - 1;
         while (number >= run.leaves()) {
-            number = node(number).childFor(term, offset);
+            number = innerNodes.apply(number).childFor(term, offset);
         }
         return number;
-    }
-
-    private Block node(int number) {
-        Block node = nodes.get(number);
-        if (node == null) {
-            if (nodes.size() == MAX_CACHED_NODES) {
-                nodes.clear();
-            }
-            node = new Block();
-            node.read(file, run, number);
-            nodes.put(number, node);
-        }
-        return node;
     }
 
     /** Returns a leaf, which is valid until the next call. */

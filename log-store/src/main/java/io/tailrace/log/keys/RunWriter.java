@@ -2,104 +2,88 @@
 package io.tailrace.log.keys;
 
 import io.tailrace.log.disk.DiskFile;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.List;
-import java.util.PriorityQueue;
 
-/** Writes the blocks of a {@link Run} from sorted entries: first the leaves, then each level above them. */
+/**
+ * Writes the file of a {@link Run}: first the leaves, then each level of inner nodes, then the trailer. The work can be divided into
+ * steps. The writer keeps only counters between them, so its memory does not depend on the size of the run.
+ */
 final class RunWriter {
 
-    /** The first entry of a block. */
-    @SuppressWarnings("ArrayRecordComponent")
-    private record First(byte[] term, long offset) {}
+    /** Supplies entries in ascending order. */
+    @FunctionalInterface
+    interface Entries {
 
-    private final DiskFile file;
+        /** Adds entries to a leaf until it is full. Returns false if no entries remain. */
+        boolean fill(Block leaf);
+    }
+
     private final long from;
-    private final Block block;
-    private List<First> level = new ArrayList<>();
     private int blocks;
+    private int leaves;
 
-    /** The first child of the open block, and the child of the next entry. */
-    private int firstChild = Block.LEAF;
+    /** The blocks from {@code levelStart} to before {@code levelEnd} are the level whose parents are being written. */
+    private int levelStart;
 
-    private int nextChild = Block.LEAF;
+    private int levelEnd;
 
-    RunWriter(DiskFile file, long from) {
-        this.file = file;
+    /** The first block that has no parent yet. */
+    private int nextChild;
+
+    /** @param from the first offset of the run */
+    RunWriter(long from) {
         this.from = from;
-        this.block = new Block(from);
     }
 
-    /** Adds an entry whose term is {@code length} bytes of {@code source}. */
-    void add(byte[] source, int start, int length, long offset) {
-        if (block.isFull()) {
-            block.write(file, blocks++, firstChild);
+    /**
+     * Writes the next blocks. Returns true if blocks remain; otherwise call {@link #finish}.
+     *
+     * @param maxLeaves the maximum number of leaves to write. Once all leaves are written, a step writes one inner node
+     */
+    boolean step(DiskFile file, Entries entries, int maxLeaves) {
+        if (leaves == 0) {
+            writeLeaves(file, entries, maxLeaves);
+        } else {
+            writeInnerNode(file);
         }
-        if (block.isEmpty()) {
-            level.add(new First(Arrays.copyOfRange(source, start, start + length), offset));
-            firstChild = nextChild;
-        }
-        block.add(source, start, length, offset);
+        return leaves == 0 || levelEnd - levelStart > 1;
     }
 
-    /** Adds all entries of some runs. */
-    void merge(List<Run> runs, List<DiskFile> files) {
-        PriorityQueue<Source> sources =
-                new PriorityQueue<>((a, b) -> a.leaf.compareTo(b.leaf.term(), b.leaf.termLength(), b.leaf.offset()));
-        for (int i = 0; i < runs.size(); i++) {
-            Source source = new Source(runs.get(i), files.get(i));
-            if (source.next()) {
-                sources.add(source);
+    private void writeLeaves(DiskFile file, Entries entries, int maxLeaves) {
+        Block leaf = new Block(from);
+        boolean hasMore = true;
+        for (int i = 0; i < maxLeaves && hasMore; i++) {
+            hasMore = entries.fill(leaf);
+            if (!leaf.isEmpty() || blocks == 0) {
+                leaf.write(file, blocks++, Block.LEAF);
             }
         }
-        for (Source least = sources.poll(); least != null; least = sources.poll()) {
-            add(least.leaf.term(), 0, least.leaf.termLength(), least.leaf.offset());
-            if (least.next()) {
-                sources.add(least);
-            }
+        if (!hasMore) {
+            leaves = blocks;
+            levelEnd = blocks;
         }
     }
 
-    Run finish(long until, int lastEpoch, long logBytes) {
-        block.write(file, blocks++, firstChild);
-        int leaves = blocks;
-        while (level.size() > 1) {
-            List<First> children = level;
-            level = new ArrayList<>();
-            nextChild = blocks - children.size();
-            for (First child : children) {
-                add(child.term(), 0, child.term().length, child.offset());
-                nextChild++;
-            }
-            block.write(file, blocks++, firstChild);
+    /** Writes the parent of the next blocks, whose first entries it reads back from the file. */
+    private void writeInnerNode(DiskFile file) {
+        Block node = new Block(from);
+        Block child = new Block(from);
+        int firstChild = nextChild;
+        while (nextChild < levelEnd && !node.isFull()) {
+            child.readBack(file, nextChild++);
+            child.next();
+            node.add(child.term(), 0, child.termLength(), child.offset());
         }
+        node.write(file, blocks++, firstChild);
+        if (nextChild == levelEnd) {
+            levelStart = levelEnd;
+            levelEnd = blocks;
+        }
+    }
+
+    /** Writes the trailer, which makes the file valid. The parameters are those of {@link Run}. */
+    Run finish(DiskFile file, long until, int lastEpoch, long logBytes) {
         Run run = new Run(Run.VERSION, from, until, lastEpoch, logBytes, leaves, blocks);
         file.write(run.trailer(), run.sizeBytes());
         return run;
-    }
-
-    /** A cursor over all entries of a run. */
-    private static final class Source {
-        private final Run run;
-        private final DiskFile file;
-        private final Block leaf = new Block();
-        private int number;
-
-        Source(Run run, DiskFile file) {
-            this.run = run;
-            this.file = file;
-            leaf.read(file, run, 0);
-        }
-
-        boolean next() {
-            while (!leaf.next()) {
-                if (++number == run.leaves()) {
-                    return false;
-                }
-                leaf.read(file, run, number);
-            }
-            return true;
-        }
     }
 }

@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class KeyIndexTest {
 
     private static final Path DIRECTORY = Path.of("/data/keys");
-    private static final KeyIndex.Config TINY = new KeyIndex.Config(20_000, 400_000, 1 << 20, 0);
+    private static final KeyIndex.Config TINY = new KeyIndex.Config(20_000, 1, 1 << 20, 0);
     private static final String LONG = "x".repeat(200);
 
     private static ByteBuffer bytes(String text) {
@@ -146,6 +146,13 @@ final class KeyIndexTest {
                         .limit(100)
                         .forEach(it -> batch.appendWithOffset(it.getKey(), Batches.record(0, it.getValue(), null)));
                 index.add(batch.build().buffer());
+                while (index.isFull()) {
+                    index.merge(true);
+                }
+            }
+            // Merges often stay unfinished, so that look-ups, crashes and retention meet them.
+            for (int steps = random.nextInt(1 << random.nextInt(10)); steps > 0; steps--) {
+                index.merge(false);
             }
         }
 
@@ -183,44 +190,152 @@ final class KeyIndexTest {
         }
     }
 
-    /** With {@code -Dtailrace.records=10000000} it has a million keys. */
-    @Test
-    void aLookUpReadsOnePathOfEachRunAndNoEntriesOfOtherKeys() {
-        int records = Integer.getInteger("tailrace.records", 400_000);
-        SimDisk disk = new SimDisk();
-        KeyIndex index =
-                new KeyIndex(disk, DIRECTORY, new KeyIndex.Config(2 << 20, 16 << 20, 1 << 20, 0), new OpenRuns(64));
-        Random random = new Random(1);
-        index.add(Batches.at(
-                0,
-                0,
-                Batches.record(0, "user-5-old", ""),
-                Batches.record(0, "user-5-old", ""),
-                Batches.record(0, "user-5-old", "")));
-        for (int size = records / 10; size <= records; size *= 10) {
-            while (index.endOffset() < size) {
-                SimpleRecord[] batch = new SimpleRecord[1000];
-                Arrays.setAll(batch, i -> Batches.record(0, "user-" + random.nextInt(records / 10), ""));
-                index.add(Batches.at(index.endOffset(), 0, batch));
-            }
-            int runs = disk.list(DIRECTORY).size();
-            for (String key : List.of("user-5-old", "user-5-absent")) {
-                long before = disk.reads();
-                KeyHits hits = index.find(newest(key, index.endOffset(), 50), 0).orElseThrow();
-                long reads = disk.reads() - before;
-                System.out.printf(
-                        "records=%d key=%s runs=%d reads=%d indexBytes=%d%n", size, key, runs, reads, disk.usedBytes());
+    /** Adds records of random users until the index has this end offset. Merges run as they do behind a slow producer. */
+    private static void fill(KeyIndex index, long endOffset, int users, Random random) {
+        while (index.endOffset() < endOffset) {
+            addUsers(index, users, random);
+            mergeAll(index);
+        }
+    }
 
-                assertThat(hits)
-                        .isEqualTo(new KeyHits(
-                                0, index.endOffset(), key.endsWith("old") ? List.of(0L, 1L, 2L) : List.of()));
-                // The first look-up has cached the inner nodes.
-                assertThat(reads)
-                        .isLessThanOrEqualTo(key.endsWith("old") ? 3L * runs : runs)
-                        .isLessThanOrEqualTo(48);
+    private static void addUsers(KeyIndex index, int users, Random random) {
+        SimpleRecord[] batch = new SimpleRecord[500];
+        Arrays.setAll(batch, i -> Batches.record(0, "user-" + random.nextInt(users), ""));
+        index.add(Batches.at(index.endOffset(), 0, batch));
+    }
+
+    private static void addOldRecords(KeyIndex index) {
+        SimpleRecord old = Batches.record(0, "user-5-old", "");
+        index.add(Batches.at(0, 0, old, old, old));
+    }
+
+    private static void mergeAll(KeyIndex index) {
+        while (index.needsMerge(false)) {
+            assertThat(index.merge(false)).isTrue();
+        }
+    }
+
+    /** Returns the reads of a look-up that finds inner nodes in the cache, but no leaf. */
+    private static long readsFor(String key, List<Long> expected, KeyIndex index, SimDisk disk) {
+        long end = index.endOffset();
+        index.find(newest(key, end, 50), 0);
+        index.find(newest("a", end, 50), 0);
+        long before = disk.reads();
+        assertThat(index.find(newest(key, end, 50), 0)).contains(new KeyHits(0, end, expected));
+        return disk.reads() - before;
+    }
+
+    /** The buffer is a fiftieth of a node's, so the sizes stand for partitions of 0.25 to 12 million records. */
+    @Test
+    void aLookUpReadsThreeBlocksHoweverManyRecordsOtherKeysHave() {
+        SimDisk disk = new SimDisk();
+        KeyIndex index = new KeyIndex(disk, DIRECTORY, new KeyIndex.Config(40_000, 32, 1 << 20, 0), new OpenRuns(8));
+        Random random = new Random(1);
+        addOldRecords(index);
+        for (int size = 5_000; size <= 245_000; size *= 7) {
+            fill(index, size, 25_000, random);
+
+            assertThat(disk.list(DIRECTORY)).hasSize(3);
+            assertThat(readsFor("user-5-old", List.of(0L, 1L, 2L), index, disk)).isBetween(1L, 3L);
+            assertThat(readsFor("user-5-absent", List.of(), index, disk)).isBetween(1L, 3L);
+        }
+        assertThat(disk.usedBytes()).as("5 %% of records of 200 bytes").isLessThanOrEqualTo(245_000 * 10L);
+        assertThat(disk.writtenBytes()).isLessThan(25 * disk.usedBytes());
+    }
+
+    @Test
+    void aLongMergeStopsNeitherLookUpsNorNewRecords() {
+        SimDisk disk = new SimDisk();
+        KeyIndex index = new KeyIndex(disk, DIRECTORY, TINY, new OpenRuns(64));
+        Random random = new Random(1);
+        addOldRecords(index);
+        while (!index.isFull()) {
+            addUsers(index, 10_000, random);
+        }
+        long endWhenFull = index.endOffset();
+        addUsers(index, 10_000, random);
+        assertThat(index.endOffset()).isEqualTo(endWhenFull);
+
+        int addedDuringMerges = 0;
+        for (int step = 0; index.needsMerge(false); step++) {
+            long written = disk.writtenBytes();
+            index.merge(false);
+            assertThat(disk.writtenBytes() - written)
+                    .as("one block and a trailer")
+                    .isLessThan(2 * Block.BYTES);
+            if (step % 200 == 0 && addedDuringMerges < 40 && !index.isFull()) {
+                addUsers(index, 10_000, random);
+                addedDuringMerges++;
+            }
+            if (step % 20 == 0) {
+                assertThat(readsFor("user-5-old", List.of(0L, 1L, 2L), index, disk))
+                        .isLessThanOrEqualTo(MergePolicy.MAX_RUNS);
             }
         }
-        assertThat(disk.usedBytes()).as("5 %% of records of 200 bytes").isLessThanOrEqualTo(records * 10L);
+        assertThat(addedDuringMerges).isPositive();
+        assertThat(disk.list(DIRECTORY)).hasSize(3);
+    }
+
+    @Test
+    void retentionFreesSpaceWithinTheOldestRun() {
+        SimDisk disk = new SimDisk();
+        KeyIndex index = new KeyIndex(disk, DIRECTORY, TINY, new OpenRuns(64));
+        fill(index, 40_000, 1_000_000, new Random(1));
+        long oldestUntil = disk.list(DIRECTORY).stream()
+                .flatMap(name -> Run.load(disk, DIRECTORY, name).stream())
+                .mapToLong(Run::until)
+                .min()
+                .orElseThrow();
+        long before = disk.usedBytes();
+        long logBytesBefore = index.logBytes();
+
+        assertThat(index.retainFrom(oldestUntil - 1)).isTrue();
+        mergeAll(index);
+
+        assertThat(index.startOffset()).isEqualTo(oldestUntil - 1);
+        assertThat(disk.usedBytes()).isLessThan(before * 2 / 3);
+        assertThat(index.logBytes()).isLessThan(logBytesBefore * 2 / 3);
+    }
+
+    @Test
+    void mergesWaitForDiskSpace() {
+        SimDisk disk = new SimDisk();
+        KeyIndex index = new KeyIndex(disk, DIRECTORY, TINY, new OpenRuns(64));
+        Random random = new Random(1);
+        addOldRecords(index);
+        while (!index.isFull()) {
+            addUsers(index, 10_000, random);
+        }
+        disk.capacityBytes(disk.usedBytes() + Block.BYTES);
+
+        assertThatThrownBy(() -> index.merge(false))
+                .isInstanceOfSatisfying(
+                        StorageException.class, e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.NO_SPACE));
+        readsFor("user-5-old", List.of(0L, 1L, 2L), index, disk);
+
+        disk.capacityBytes(Long.MAX_VALUE);
+        mergeAll(index);
+        assertThat(disk.list(DIRECTORY)).hasSize(3);
+    }
+
+    /** Earlier releases did not limit the number of files. */
+    @Test
+    void keepsTheOldestOfTooManyFilesAndIndexesTheRestAgain() {
+        SimDisk disk = new SimDisk();
+        RunChain unlimited = new RunChain(disk, DIRECTORY, TINY, new OpenRuns(1));
+        for (long offset = 0; offset < 40; offset++) {
+            RecentKeys keys = new RecentKeys();
+            keys.add(bytes("key"), 0, 3, offset);
+            unlimited.append(keys.entries(), offset, offset + 1, 0, 100);
+        }
+
+        KeyIndex index = new KeyIndex(disk, DIRECTORY, TINY, new OpenRuns(64));
+        mergeAll(index);
+
+        assertThat(disk.list(DIRECTORY)).hasSize(3);
+        assertThat(index.endOffset()).isEqualTo(16);
+        assertThat(index.find(newest("key", 16, 50), 0))
+                .contains(new KeyHits(0, 16, LongStream.range(0, 16).boxed().toList()));
     }
 
     /** The sample has 2,000 records, whose keys are user-0 to user-999, twice. */
@@ -238,9 +353,12 @@ final class KeyIndexTest {
                 assertThat(index.find(newest("user-" + user, 2000, 5), 0))
                         .contains(new KeyHits(0, 2000, List.of(user, user + 1000)));
             }
-            SimpleRecord[] others = new SimpleRecord[5_000];
+            SimpleRecord[] others = new SimpleRecord[20_000];
             Arrays.setAll(others, i -> Batches.record(0, "other-" + i, ""));
-            index.add(Batches.at(index.endOffset(), 0, others));
+            ByteBuffer batch = Batches.at(index.endOffset(), 0, others);
+            for (long end = index.endOffset() + others.length; index.endOffset() < end; mergeAll(index)) {
+                index.add(batch.duplicate());
+            }
             assertThat(disk.list(DIRECTORY)).doesNotContain("0-2000.keys");
         }
     }
@@ -263,8 +381,8 @@ final class KeyIndexTest {
 
     @Test
     void aPrefixOfMostKeysIsLeftToAScan() {
-        KeyIndex index = new KeyIndex(
-                new SimDisk(), DIRECTORY, new KeyIndex.Config(64 << 20, 16 << 20, 1 << 20, 0), new OpenRuns(64));
+        KeyIndex index =
+                new KeyIndex(new SimDisk(), DIRECTORY, new KeyIndex.Config(64 << 20, 32, 1 << 20, 0), new OpenRuns(64));
         SimpleRecord[] batch = new SimpleRecord[50_000];
         Arrays.setAll(batch, i -> Batches.record(0, "user-" + i, ""));
         index.add(Batches.at(0, 0, batch));
@@ -279,8 +397,8 @@ final class KeyIndexTest {
     @Test
     void aFullDiskStopsTheIndexAndKeepsItsMemoryBounded() {
         SimDisk disk = new SimDisk();
-        KeyIndex index = new KeyIndex(
-                disk, DIRECTORY, new KeyIndex.Config(1000, 1 << 20, 1 << 20, Long.MAX_VALUE), new OpenRuns(64));
+        KeyIndex index =
+                new KeyIndex(disk, DIRECTORY, new KeyIndex.Config(1000, 1, 1 << 20, Long.MAX_VALUE), new OpenRuns(64));
         disk.capacityBytes(1 << 20);
         SimpleRecord[] batch = new SimpleRecord[100];
         Arrays.setAll(batch, i -> Batches.record(0, "user-" + i, ""));

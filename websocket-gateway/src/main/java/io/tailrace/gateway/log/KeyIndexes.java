@@ -34,11 +34,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -57,7 +54,15 @@ public final class KeyIndexes {
     private static final int READ_BYTES = 1 << 20;
     private static final int MAX_READS_IN_FLIGHT = 4;
     private static final long BUFFER_BYTES = 2 << 20;
-    private static final long RUN_BYTES = 16 << 20;
+
+    /** The number of blocks that one step of a merge writes. It takes about a millisecond, and look-ups run between steps. */
+    private static final int LEAVES_PER_STEP = 32;
+
+    /** The disk space that indexes leave free in addition to the reserve of the logs, as they check it only before each write. */
+    private static final long DISK_MARGIN_BYTES = 32 << 20;
+
+    /** An index of less log than this is not rebuilt after compaction, as it takes little space. */
+    private static final long MIN_STALE_LOG_BYTES = 16 << 20;
 
     /** The limit for the buffers of all indexes together. */
     private static final long MAX_HEAP_BYTES =
@@ -70,7 +75,6 @@ public final class KeyIndexes {
 
     private static final long CLEAN_MS = TimeUnit.MINUTES.toMillis(10);
     private static final long CLOSE_IDLE_MS = TimeUnit.HOURS.toMillis(1);
-    private static final long DELETE_IDLE_MS = TimeUnit.DAYS.toMillis(7);
     private static final long NO_TIMER = -1;
     private static final int NEVER = Integer.MIN_VALUE;
 
@@ -79,20 +83,22 @@ public final class KeyIndexes {
     private final ContextInternal context;
     private final LogShards logs;
     private final MetadataView metadata;
-    private final Disk disk;
-    private final Path root;
+    private final IndexDirectories directories;
     private final KeyIndex.Config config;
     private final OpenRuns openRuns = new OpenRuns(MAX_OPEN_FILES);
     private final Map<PartitionKey, Follower> open = new HashMap<>();
 
-    /** The indexes that wait for their turn to read. */
+    /** The indexes that wait to read the log, because only a few reads may be in flight. */
     private final Queue<Follower> behind = new ArrayDeque<>();
+
+    /** The indexes that have runs to merge. They take turns, one step at a time; a task for that is queued whenever this is not empty. */
+    private final Queue<Follower> merging = new ArrayDeque<>();
 
     private final Promise<Void> drained = Promise.promise();
     private final long cleanTimer;
     private long followTimer = NO_TIMER;
 
-    /** Takes the batches of each read in turn; null while no index reads. */
+    /** The buffer into which log reads are copied, one at a time; null while no index reads. */
     private @Nullable ByteBuffer readBuffer;
 
     private int readsInFlight;
@@ -115,10 +121,9 @@ public final class KeyIndexes {
                 .build();
         this.logs = logs;
         this.metadata = metadata;
-        this.disk = disk;
-        this.root = root;
-        this.config =
-                new KeyIndex.Config(BUFFER_BYTES, RUN_BYTES, SearchScan.MAX_RECORD_BYTES, minFreeBytes + 2 * RUN_BYTES);
+        this.directories = new IndexDirectories(disk, root);
+        this.config = new KeyIndex.Config(
+                BUFFER_BYTES, LEAVES_PER_STEP, SearchScan.MAX_RECORD_BYTES, minFreeBytes + DISK_MARGIN_BYTES);
         this.cleanTimer = context.setPeriodic(CLEAN_MS, due -> clean(System.currentTimeMillis()));
     }
 
@@ -133,7 +138,8 @@ public final class KeyIndexes {
         if (queries.isEmpty()) {
             return Future.succeededFuture(Map.of());
         }
-        Results results = new Results(queries.size(), vertx.getOrCreateContext().promise());
+        Promise<Map<PartitionKey, KeyHits>> done = vertx.getOrCreateContext().promise();
+        PendingHits results = new PendingHits(queries.size(), done);
         context.runOnContext(here -> queries.forEach((partition, query) -> {
             Follower follower = closed ? null : follower(partition);
             if (follower == null) {
@@ -142,7 +148,7 @@ public final class KeyIndexes {
                 follower.submit(new Request(query, results), maxWaitMs);
             }
         }));
-        return results.promise.future();
+        return done.future();
     }
 
     /** Looks up keys in one partition. The result is empty if the caller must scan the log. */
@@ -158,6 +164,7 @@ public final class KeyIndexes {
             vertx.cancelTimer(cleanTimer);
             vertx.cancelTimer(followTimer);
             drained.future().onComplete(done);
+            open.values().forEach(Follower::resume);
             readOn();
         });
         return done.future();
@@ -181,16 +188,14 @@ public final class KeyIndexes {
 
     private void follow(long nowMs) {
         for (Follower follower : List.copyOf(open.values())) {
-            if (follower.isReading) {
-                continue;
-            }
-            if (nowMs - follower.usedMs > CLOSE_IDLE_MS
-                    || follower.partition.in(metadata.image()).isEmpty()) {
+            boolean isDeleted = follower.partition.in(metadata.image()).isEmpty();
+            boolean isBusy = follower.isReading || follower.isMerging;
+            if (!isBusy && (isDeleted || nowMs - follower.usedMs > CLOSE_IDLE_MS)) {
                 open.remove(follower.partition);
                 follower.index.closeFiles();
                 heapBytes -= follower.index.heapBytes();
-                if (follower.partition.in(metadata.image()).isEmpty()) {
-                    delete(root.resolve(name(follower.partition)));
+                if (isDeleted) {
+                    directories.delete(directories.of(follower.partition));
                 }
             } else {
                 follower.catchUp();
@@ -204,16 +209,7 @@ public final class KeyIndexes {
 
     /** Deletes the indexes of deleted topics and those that nobody uses, and rebuilds those that compaction has made mostly stale. */
     private void clean(long nowMs) {
-        Set<String> inUse = open.keySet().stream().map(KeyIndexes::name).collect(Collectors.toSet());
-        Set<String> topics = metadata.image().topicNames().keySet().stream()
-                .map(Uuid::toString)
-                .collect(Collectors.toSet());
-        for (String name : disk.list(root)) {
-            boolean exists = topics.contains(name.substring(0, Math.max(0, name.lastIndexOf('.'))));
-            if (!inUse.contains(name) && (!exists || nowMs - disk.modifiedMs(root.resolve(name)) > DELETE_IDLE_MS)) {
-                delete(root.resolve(name));
-            }
-        }
+        directories.deleteUnused(open.keySet(), metadata.image().topicNames().keySet(), nowMs);
         if (!open.isEmpty()) {
             logs.describe()
                     .onSuccess(nodes -> nodes.forEach((node, shards) ->
@@ -230,22 +226,9 @@ public final class KeyIndexes {
                         .in(metadata.image())
                         .filter(it -> it.leader() == node)
                         .isPresent()
-                && follower.index.logBytes() > 4 * log.bytes() + RUN_BYTES) {
+                && follower.index.logBytes() > 4 * log.bytes() + MIN_STALE_LOG_BYTES) {
             follower.reset(log.logStartOffset());
         }
-    }
-
-    private void delete(Path directory) {
-        try {
-            disk.list(directory).forEach(file -> disk.delete(directory.resolve(file)));
-            disk.delete(directory);
-        } catch (StorageException e) {
-            LOG.warn("cannot delete the key index {}", directory, e);
-        }
-    }
-
-    private static String name(PartitionKey partition) {
-        return partition.topicId() + "." + partition.partition();
     }
 
     private void readOn() {
@@ -270,6 +253,18 @@ public final class KeyIndexes {
         }
     }
 
+    private void mergeOn() {
+        Follower next = merging.element();
+        next.isMerging = !closed && next.merge();
+        merging.remove();
+        if (next.isMerging) {
+            merging.add(next);
+        }
+        if (!merging.isEmpty()) {
+            context.runOnContext(later -> mergeOn());
+        }
+    }
+
     /** Copies and releases the records of a read. The bytes are valid until the next call. */
     private ByteBuffer copy(LogRead.Records records) {
         int bytes = records.sizeBytes();
@@ -282,26 +277,7 @@ public final class KeyIndexes {
         return LogReads.copyAndRelease(records, readBuffer.clear());
     }
 
-    /** Collects the hits of one call, so that its caller is woken once. */
-    private static final class Results {
-        private final Map<PartitionKey, KeyHits> found = new HashMap<>();
-        private final Promise<Map<PartitionKey, KeyHits>> promise;
-        private int missing;
-
-        Results(int partitions, Promise<Map<PartitionKey, KeyHits>> promise) {
-            this.missing = partitions;
-            this.promise = promise;
-        }
-
-        void add(PartitionKey partition, Optional<KeyHits> hits) {
-            hits.ifPresent(it -> found.put(partition, it));
-            if (--missing == 0) {
-                promise.complete(found);
-            }
-        }
-    }
-
-    private record Request(KeyQuery query, Results results) {}
+    private record Request(KeyQuery query, PendingHits results) {}
 
     /** Keeps one index up to date, and holds the requests that wait for it. Each subscription or search has at most one for a partition. */
     private final class Follower {
@@ -323,11 +299,15 @@ public final class KeyIndexes {
         private long usedMs;
         private long catchUpStartMs;
         private boolean isReading;
+        private boolean isMerging;
         private boolean isFailing;
+
+        /** True while a catch-up waits for a merge, because the index is full. */
+        private boolean isPaused;
 
         Follower(PartitionKey partition) {
             this.partition = partition;
-            this.index = new KeyIndex(disk, root.resolve(name(partition)), config, openRuns);
+            this.index = new KeyIndex(directories.disk(), directories.of(partition), config, openRuns);
         }
 
         private int leaderEpoch() {
@@ -415,24 +395,60 @@ public final class KeyIndexes {
                 Collections.max(open.values(), Comparator.comparingLong(it -> it.index.heapBytes()))
                         .flush();
             }
-            isFailing = false;
-            return index.endOffset() > at.offset() && index.endOffset() < result.lastStableOffset();
+            isFailing &= index.isFull();
+            return (index.isFull() || index.endOffset() > at.offset()) && index.endOffset() < result.lastStableOffset();
         }
 
         private void onRead(boolean hasMore) {
             release(early, request -> !hasMore || covers(request.query()));
             release(late, request -> covers(request.query()));
-            if (hasMore) {
+            isReading = hasMore;
+            isPaused = hasMore && index.isFull() && !closed;
+            if (hasMore && !isPaused) {
                 behind.add(this);
-                return;
-            }
-            isReading = false;
-            if (!late.isEmpty()) {
+            } else if (!late.isEmpty()) {
                 catchUp();
+            }
+            scheduleMerge();
+        }
+
+        private void scheduleMerge() {
+            if (!isMerging && index.needsMerge(isReading)) {
+                isMerging = true;
+                merging.add(this);
+                if (merging.size() == 1) {
+                    context.runOnContext(later -> mergeOn());
+                }
+            }
+        }
+
+        /** Does one step of a merge, and resumes a paused catch-up if the index has room again. Returns true if steps remain. */
+        private boolean merge() {
+            try {
+                boolean hasMore = index.merge(isReading);
+                if (!index.isFull()) {
+                    resume();
+                }
+                return hasMore;
+            } catch (RuntimeException e) {
+                onFailure(e);
+                if (isPaused) {
+                    stop();
+                }
+                return false;
+            }
+        }
+
+        private void resume() {
+            if (isPaused) {
+                isPaused = false;
+                behind.add(this);
+                context.runOnContext(later -> readOn());
             }
         }
 
         void stop() {
+            isPaused = false;
             isReading = false;
             release(early, any -> true);
             release(late, any -> true);
@@ -461,6 +477,7 @@ public final class KeyIndexes {
             heapBytes -= index.heapBytes();
             try {
                 index.flush();
+                scheduleMerge();
             } finally {
                 heapBytes += index.heapBytes();
             }

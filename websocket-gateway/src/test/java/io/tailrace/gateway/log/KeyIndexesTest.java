@@ -15,7 +15,9 @@ import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.log.LogRead;
 import io.tailrace.log.LogSlice;
 import io.tailrace.log.disk.RealDisk;
+import io.tailrace.log.keys.KeyIndex;
 import io.tailrace.log.keys.KeyQuery;
+import io.tailrace.log.keys.OpenRuns;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.ByteBuffer;
@@ -25,7 +27,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
@@ -33,6 +37,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -87,6 +92,32 @@ final class KeyIndexesTest {
                             .filter(offset -> log.keys.get((int) offset).startsWith(prefix))
                             .boxed()
                             .toList());
+        }
+    }
+
+    @Test
+    void aFullIndexMergesItsFilesAndThenCatchesUp() {
+        for (int batch = 0; batch < 20; batch++) {
+            log.append(IntStream.range(0, Log.BATCH).mapToObj(key -> "k" + key).toList());
+        }
+        Path directory = new IndexDirectories(new RealDisk(), dir).of(PARTITION);
+        KeyIndex unmerged =
+                new KeyIndex(new RealDisk(), directory, new KeyIndex.Config(1 << 20, 1, 1 << 20, 0), new OpenRuns(1));
+        while (!unmerged.isFull()) {
+            Read.Part part = new Read.Part(PARTITION, unmerged.endOffset(), 1, -1, -1);
+            unmerged.add(LogReads.copyAndRelease(log.read(part).records()));
+            unmerged.flush();
+        }
+        KeyQuery query = new KeyQuery(Set.of(UTF_8.encode("k7")), Set.of(), 0, log.keys.size(), true, 100);
+
+        assertThat(open().find(PARTITION, query, 60_000).await().orElseThrow().offsets())
+                .isEqualTo(LongStream.range(0, 20)
+                        .map(it -> it * Log.BATCH + 7)
+                        .boxed()
+                        .toList());
+        while (new RealDisk().list(directory).size() != 3) {
+            LockSupport.parkNanos(1_000_000);
+            assertThat(Thread.interrupted()).as("the test's timeout has passed").isFalse();
         }
     }
 
