@@ -24,7 +24,7 @@ public final class GroupTable {
         this.groups = new JournaledMap<>(journal, (groupId, group) -> GROUP_BYTES + 2L * groupId.length());
     }
 
-    /** Returns the journal for the {@code Journaled…} containers of the groups in this table. */
+    /** Returns the undo log in which the groups record each change, so that a failed write can be rolled back. */
     public UndoJournal journal() {
         return journal;
     }

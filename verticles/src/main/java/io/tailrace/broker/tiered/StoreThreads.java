@@ -6,14 +6,13 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
 import java.io.IOException;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs blocking calls to the remote store on a dedicated thread pool. Use it from one Vert.x context. The queue is
@@ -30,12 +29,10 @@ final class StoreThreads {
     private final Optional<String> secret;
     private final WorkerExecutor executor;
     private final Set<Future<?>> running = new LinkedHashSet<>();
-    /**
-     * Caches the folder that the previous call used, so that its encryption key is not derived again. Has at most one
-     * entry.
-     */
-    private final Map<Uuid, ClusterFolder> folders = new HashMap<>();
+    /** The folder of the previous call, which is kept so that its encryption key is not derived again. */
+    private @Nullable ClusterFolder lastFolder;
 
+    private @Nullable Uuid lastStoreId;
     private boolean isClosed;
 
     /** @param store the connection to the remote store, which {@link #close} closes */
@@ -50,8 +47,11 @@ final class StoreThreads {
         if (isClosed) {
             return Future.failedFuture(new IOException("the node stops"));
         }
-        folders.keySet().retainAll(Set.of(storeId));
-        ClusterFolder folder = folders.computeIfAbsent(storeId, id -> new ClusterFolder(store, id, secret));
+        ClusterFolder folder = lastFolder != null && storeId.equals(lastStoreId)
+                ? lastFolder
+                : new ClusterFolder(store, storeId, secret);
+        lastFolder = folder;
+        lastStoreId = storeId;
         Future<T> result = executor.executeBlocking(() -> task.run(folder), false);
         running.add(result);
         return result.andThen(done -> running.remove(result));

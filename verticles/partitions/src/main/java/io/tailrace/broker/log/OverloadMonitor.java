@@ -71,7 +71,7 @@ public final class OverloadMonitor {
         delayMsByReplica.merge(replicaId, millis, Long::sum);
     }
 
-    /** See {@link LogMetrics#cancelled}. */
+    /** Counts produce requests that were dropped while they waited, because their producers had disconnected. */
     public synchronized void cancelled(int requests) {
         cancelledAppends += requests;
     }
