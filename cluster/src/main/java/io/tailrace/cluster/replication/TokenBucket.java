@@ -58,6 +58,12 @@ public final class TokenBucket {
         return bytes > 0 ? nowMs : nowMs + (long) Math.ceil((1 - bytes) * 1_000 / bytesPerSecond);
     }
 
+    /** Returns the balance, which is negative while there is a debt. */
+    public long balance(long nowMs) {
+        fill(nowMs);
+        return (long) bytes;
+    }
+
     /** Takes tokens. The balance may become negative. */
     public void take(long taken, long nowMs) {
         if (isLimited()) {

@@ -29,6 +29,11 @@ final class CopyPace {
      */
     private static final int PIECES_PER_SECOND = 100;
 
+    private static final int MAX_PIECE_FACTOR = 4;
+
+    /** A piece takes this part of the unused rate, which all leaders share. */
+    private static final int UNUSED_BYTES_DIVISOR = 8;
+
     private static final long MIN_PIECE_BYTES = 128 << 10;
 
     private final int nodeId;
@@ -82,8 +87,9 @@ final class CopyPace {
         return moving.openAtMs(nowMs);
     }
 
-    long pieceBytes() {
-        return pieceBytes;
+    /** Returns the size of a piece. It is larger while the moves leave a part of their rate unused, as fetches then take too long. */
+    long pieceBytes(long nowMs) {
+        return Math.clamp(moving.balance(nowMs) / UNUSED_BYTES_DIVISOR, pieceBytes, MAX_PIECE_FACTOR * pieceBytes);
     }
 
     /**

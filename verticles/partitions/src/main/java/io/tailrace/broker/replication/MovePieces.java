@@ -115,7 +115,8 @@ final class MovePieces {
      */
     int maxBytes() {
         return (int) Math.min(
-                ReplicaServerVerticle.MAX_BYTES, Math.max(Math.max(pace.pieceBytes(), catchUpBytes), otherBytes));
+                ReplicaServerVerticle.MAX_BYTES,
+                Math.max(Math.max(pace.pieceBytes(beganAtMs), catchUpBytes), otherBytes));
     }
 
     /**

@@ -41,13 +41,24 @@ class MovePiecesTest {
     @Test
     void otherPartitionsHaveTheConnectionForAsLongAsAPieceTook() {
         assertThat(pieces.select(List.of(other, at(moving, 0)), 0)).containsExactly(at(moving, 0), other);
-        assertThat(pieces.maxBytes()).isEqualTo(RATE / 100);
         answer(at(moving, 0), RATE / 100, 4);
 
         assertThat(pieces.select(List.of(other, at(moving, 10)), 6)).containsExactly(other);
         assertThat(pieces.isUnderWay()).isFalse();
         assertThat(pieces.dueAtMs(6)).isEqualTo(12);
         assertThat(pieces.select(List.of(), 12)).containsExactly(at(moving, 10));
+    }
+
+    @Test
+    void piecesAreLargerWhileTheRateIsNotUsedUp() {
+        pieces.select(List.of(at(moving, 0)), 0);
+        assertThat(pieces.maxBytes()).isEqualTo(4 * RATE / 100);
+        answer(at(moving, 0), RATE, 0);
+
+        pieces.select(List.of(at(moving, 10)), 10);
+
+        assertThat(pieces.isUnderWay()).isTrue();
+        assertThat(pieces.maxBytes()).isEqualTo(RATE / 100);
     }
 
     @Test
@@ -82,12 +93,12 @@ class MovePiecesTest {
         int recordBytes = 1_000;
         long offset = 0;
         long highWatermark = 20_000;
-        // Between two pieces, producers write more than the smallest piece holds.
+        // Between two pieces, producers write more than the rate alone puts into one.
         for (long nowMs = 0; offset < highWatermark; nowMs += 100) {
             assertThat(nowMs).isLessThan(10_000);
             pieces.select(List.of(at(moving, offset)), nowMs);
             int bytes = pieces.maxBytes();
-            highWatermark += 300;
+            highWatermark += 700;
             answer(at(moving, offset), bytes, highWatermark, nowMs);
             offset += bytes / recordBytes;
         }
@@ -96,7 +107,7 @@ class MovePiecesTest {
             pieces.select(List.of(at(moving, i)), 20_000 + 1_000 * i);
             answer(at(moving, i), recordBytes, highWatermark, 20_000 + 1_000 * i);
         }
-        assertThat(pieces.maxBytes()).isEqualTo(RATE / 100);
+        assertThat(pieces.maxBytes()).isEqualTo(4 * RATE / 100);
     }
 
     private void answer(Position asked, int bytes, long nowMs) {
