@@ -3,6 +3,7 @@ package io.tailrace.cluster.group;
 
 import java.util.function.Predicate;
 import org.apache.kafka.common.GroupType;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
@@ -58,6 +59,7 @@ public record KafkaRequest(String groupId, ApiMessage message, Client client) im
             case ConsumerGroupHeartbeatRequestData heartbeat -> heartbeat.memberEpoch() == 0;
             case StreamsGroupHeartbeatRequestData heartbeat -> heartbeat.memberEpoch() == 0;
             case ShareGroupHeartbeatRequestData heartbeat -> heartbeat.memberEpoch() == 0;
+            case AlterShareGroupOffsetsRequestData alter -> !alter.topics().isEmpty();
             default -> false;
         };
     }

@@ -14,8 +14,7 @@ import io.tailrace.cluster.group.MemberChecks;
 import io.tailrace.cluster.group.Refusal;
 import io.tailrace.cluster.group.consumer.PartitionId;
 import io.tailrace.cluster.group.consumer.TopicCounts;
-import io.tailrace.cluster.group.share.ShareRequest.HeartbeatAnswer;
-import io.tailrace.cluster.group.share.ShareRequest.Preparation;
+import io.tailrace.cluster.group.share.ShareHeartbeatAnswer.Preparation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -54,10 +53,11 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
 
     private static final long UNDECIDED = -1;
 
-    HeartbeatAnswer decide(ShareGroupHeartbeatRequestData beat, Client client, Turn<GroupAnswer, GroupFollowUp> turn) {
+    ShareHeartbeatAnswer decide(
+            ShareGroupHeartbeatRequestData beat, Client client, Turn<GroupAnswer, GroupFollowUp> turn) {
         Refusal refusal = refusal(beat);
         if (refusal != null) {
-            return new HeartbeatAnswer(
+            return new ShareHeartbeatAnswer(
                     new ShareGroupHeartbeatResponseData()
                             .setErrorCode(refusal.error().code())
                             .setErrorMessage(refusal.message()),
@@ -66,7 +66,7 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
         ShareGroup group = groups.find(beat.groupId(), ShareGroup.class).orElse(null);
         if (group != null && beat.memberEpoch() == LEAVE_GROUP_MEMBER_EPOCH) {
             remove(group, beat.memberId(), turn);
-            return new HeartbeatAnswer(
+            return new ShareHeartbeatAnswer(
                     new ShareGroupHeartbeatResponseData()
                             .setMemberId(beat.memberId())
                             .setMemberEpoch(LEAVE_GROUP_MEMBER_EPOCH),
@@ -101,7 +101,7 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
                 : members.heartbeat(group, beat.memberId(), beat.memberEpoch(), null, Set.of());
     }
 
-    private HeartbeatAnswer beat(
+    private ShareHeartbeatAnswer beat(
             ShareGroupHeartbeatRequestData beat,
             Client client,
             @Nullable ShareMember before,
@@ -124,7 +124,7 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
                 || beat.subscribedTopicNames() != null
                 || beat.memberEpoch() != assignedMember.memberEpoch()
                 || (before != null && !before.assigned().equals(assignedMember.assigned()));
-        return new HeartbeatAnswer(
+        return new ShareHeartbeatAnswer(
                 new ShareGroupHeartbeatResponseData()
                         .setMemberId(beat.memberId())
                         .setMemberEpoch(assignedMember.memberEpoch())
@@ -174,7 +174,7 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
      * Handles the report that the share coordinator has initialized the state of these partitions. They can now be
      * assigned to members.
      */
-    Errors prepared(ShareRequest.Prepared done, Turn<GroupAnswer, GroupFollowUp> turn) {
+    Errors prepared(PartitionsPrepared done, Turn<GroupAnswer, GroupFollowUp> turn) {
         ShareGroup group = groups.find(done.groupId(), ShareGroup.class).orElse(null);
         if (group == null) {
             return Errors.GROUP_ID_NOT_FOUND;

@@ -17,13 +17,17 @@ import io.tailrace.cluster.group.Refusal;
 import io.tailrace.cluster.group.consumer.PartitionId;
 import io.tailrace.cluster.group.consumer.TopicCounts;
 import io.tailrace.cluster.metadata.ClusterImage;
-import java.util.Collections;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.apache.kafka.common.GroupType;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.ShareGroupDescribeResponseData.Assignment;
 import org.apache.kafka.common.message.ShareGroupDescribeResponseData.DescribedGroup;
 import org.apache.kafka.common.message.ShareGroupDescribeResponseData.Member;
@@ -53,6 +57,8 @@ public final class ShareKind extends ModernKind<ShareGroup> {
     /** A member's session timeout. Each heartbeat restarts it. */
     record Session(String groupId, String memberId) implements TimerKey {}
 
+    private static final Refusal HAS_MEMBERS = new Refusal(Errors.NON_EMPTY_GROUP, "The group has members.");
+
     private final TopicCounts topics;
     private final ShareHeartbeats heartbeats;
 
@@ -67,8 +73,12 @@ public final class ShareKind extends ModernKind<ShareGroup> {
     public boolean serves(GroupRequest request) {
         return switch (request) {
             case AdminRequest.Describe it -> it.type() == GroupType.SHARE;
-            case KafkaRequest it -> it.message() instanceof ShareGroupHeartbeatRequestData;
-            default -> request instanceof ShareRequest;
+            case KafkaRequest it ->
+                it.message() instanceof ShareGroupHeartbeatRequestData
+                        || it.message() instanceof DescribeShareGroupOffsetsRequestData
+                        || it.message() instanceof AlterShareGroupOffsetsRequestData
+                        || it.message() instanceof DeleteShareGroupOffsetsRequestData;
+            default -> request instanceof PartitionsPrepared;
         };
     }
 
@@ -76,19 +86,27 @@ public final class ShareKind extends ModernKind<ShareGroup> {
     public void decide(GroupRequest request, long ticket, Turn<GroupAnswer, GroupFollowUp> turn) {
         GroupAnswer answer =
                 switch (request) {
-                    case KafkaRequest it ->
-                        heartbeats.decide((ShareGroupHeartbeatRequestData) it.message(), it.client(), turn);
+                    case KafkaRequest it -> decide(it, turn);
                     case AdminRequest.Describe it -> new KafkaResponse(describe(it.groupId()));
-                    case ShareRequest.Prepared done -> new ShareRequest.Done(heartbeats.prepared(done, turn));
-                    case ShareRequest.ListPrepared it ->
-                        new ShareRequest.Partitions(find(it.groupId())
-                                .map(group -> group.topics().prepared())
-                                .orElse(Collections.emptyNavigableSet()));
-                    case ShareRequest.Move move -> move(move, turn);
-                    case ShareRequest.Forget forget -> forget(forget, turn);
+                    case PartitionsPrepared done -> new AdminRequest.Done(heartbeats.prepared(done, turn), null);
                     default -> throw new IllegalArgumentException("unexpected request: " + request.getClass());
                 };
         turn.reply(ticket, answer);
+    }
+
+    private GroupAnswer decide(KafkaRequest request, Turn<GroupAnswer, GroupFollowUp> turn) {
+        return switch (request.message()) {
+            case ShareGroupHeartbeatRequestData beat -> heartbeats.decide(beat, request.client(), turn);
+            case DescribeShareGroupOffsetsRequestData describe ->
+                ShareOffsetsAnswer.of(find(request.groupId())
+                        .<Set<PartitionId>>map(group -> group.topics().prepared())
+                        .orElse(Set.of()));
+            case AlterShareGroupOffsetsRequestData alter -> alterOffsets(request.groupId(), request.joins(), turn);
+            case DeleteShareGroupOffsetsRequestData delete -> deleteOffsets(delete, turn);
+            default ->
+                throw new IllegalArgumentException(
+                        "unexpected request: " + request.message().getClass());
+        };
     }
 
     private DescribedGroup describe(String groupId) {
@@ -130,35 +148,36 @@ public final class ShareKind extends ModernKind<ShareGroup> {
      * Handles the first step of AlterShareGroupOffsets. It creates the group if it does not exist, because offsets may
      * be set before the first member joins.
      */
-    private ShareRequest.Reset move(ShareRequest.Move move, Turn<GroupAnswer, GroupFollowUp> turn) {
-        Group existing = groups.get(move.groupId());
+    private ShareOffsetsAnswer alterOffsets(
+            String groupId, boolean createsGroup, Turn<GroupAnswer, GroupFollowUp> turn) {
+        Group existing = groups.get(groupId);
         if (existing != null && !(existing instanceof ShareGroup)) {
-            return new ShareRequest.Reset(
-                    Errors.GROUP_ID_NOT_FOUND, notFound(move.groupId()).message(), 0);
+            return ShareOffsetsAnswer.refused(notFound(groupId));
         }
         if (existing != null && !existing.isEmpty()) {
-            return new ShareRequest.Reset(Errors.NON_EMPTY_GROUP, "The group has members.", 0);
+            return ShareOffsetsAnswer.refused(HAS_MEMBERS);
         }
-        if (existing == null && move.createsGroup()) {
-            turn.persist(ShareRecords.epoch(move.groupId(), 1, 0));
+        if (existing == null && createsGroup) {
+            turn.persist(ShareRecords.epoch(groupId, 1, 0));
         }
-        int stateEpoch = find(move.groupId())
-                .map(group -> group.nextStateEpoch(turn.nowMs()))
-                .orElse(0);
-        return new ShareRequest.Reset(Errors.NONE, null, stateEpoch);
+        int stateEpoch =
+                find(groupId).map(group -> group.nextStateEpoch(turn.nowMs())).orElse(0);
+        return new ShareOffsetsAnswer(Errors.NONE, null, Set.of(), stateEpoch);
     }
 
-    private ShareRequest.Forgotten forget(ShareRequest.Forget forget, Turn<GroupAnswer, GroupFollowUp> turn) {
-        ShareGroup group = find(forget.groupId()).orElse(null);
+    private ShareOffsetsAnswer deleteOffsets(
+            DeleteShareGroupOffsetsRequestData request, Turn<GroupAnswer, GroupFollowUp> turn) {
+        ShareGroup group = find(request.groupId()).orElse(null);
         if (group == null) {
-            return new ShareRequest.Forgotten(
-                    Errors.GROUP_ID_NOT_FOUND, notFound(forget.groupId()).message(), Set.of());
+            return ShareOffsetsAnswer.refused(notFound(request.groupId()));
         }
         if (!group.isEmpty()) {
-            return new ShareRequest.Forgotten(Errors.NON_EMPTY_GROUP, "The group has members.", Set.of());
+            return ShareOffsetsAnswer.refused(HAS_MEMBERS);
         }
+        NavigableSet<String> names = new TreeSet<>();
+        request.topics().forEach(topic -> names.add(topic.topicName()));
         SharedTopics known = group.topics();
-        SharedTopics rest = known.without(forget.topics());
+        SharedTopics rest = known.without(topics.counts(names).keySet());
         var gone = new TreeSet<>(known.prepared());
         gone.addAll(known.preparing());
         gone.removeAll(rest.prepared());
@@ -166,10 +185,10 @@ public final class ShareKind extends ModernKind<ShareGroup> {
         if (!gone.isEmpty()) {
             turn.persist(ShareRecords.topics(group.groupId(), rest, this::name));
         }
-        return new ShareRequest.Forgotten(Errors.NONE, null, gone);
+        return ShareOffsetsAnswer.of(gone);
     }
 
-    private String name(org.apache.kafka.common.Uuid topicId) {
+    private String name(Uuid topicId) {
         return topics.name(topicId).orElse("");
     }
 

@@ -25,8 +25,13 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestTopic;
+import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData.DeleteShareGroupOffsetsRequestTopic;
 import org.apache.kafka.common.message.ShareGroupDescribeResponseData.DescribedGroup;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -36,6 +41,9 @@ import org.junit.jupiter.api.Test;
 class ShareGroupTest {
 
     private static final Uuid TOPIC = new Uuid(7, 1);
+
+    private static final KafkaRequest.Client CLIENT =
+            new KafkaRequest.Client("client", "/host", (short) 1, "", topic -> false);
 
     private ClusterImage image = ClusterImage.empty("cluster");
 
@@ -70,7 +78,10 @@ class ShareGroupTest {
 
     /** The fields of a heartbeat's answer that the tests check. */
     private record Result(
-            Errors error, int memberEpoch, @Nullable Set<PartitionId> assignment, ShareRequest.Preparation toPrepare) {}
+            Errors error,
+            int memberEpoch,
+            @Nullable Set<PartitionId> assignment,
+            ShareHeartbeatAnswer.Preparation toPrepare) {}
 
     private Result beat(String memberId, int epoch) {
         var request = new ShareGroupHeartbeatRequestData()
@@ -78,8 +89,7 @@ class ShareGroupTest {
                 .setMemberId(memberId)
                 .setMemberEpoch(epoch)
                 .setSubscribedTopicNames(epoch == 0 ? List.of("t") : null);
-        var client = new KafkaRequest.Client("client", "/host", (short) 1, "", topic -> false);
-        var answer = harness.ask(new KafkaRequest("g", request, client), ShareRequest.HeartbeatAnswer.class);
+        var answer = harness.ask(new KafkaRequest("g", request, CLIENT), ShareHeartbeatAnswer.class);
         var assignment = answer.response().assignment();
         return new Result(
                 Errors.forCode(answer.response().errorCode()),
@@ -92,6 +102,10 @@ class ShareGroupTest {
 
     private static Set<PartitionId> ids(Stream<Integer> partitions) {
         return partitions.map(number -> new PartitionId(TOPIC, number)).collect(Collectors.toSet());
+    }
+
+    private ShareOffsetsAnswer offsets(ApiMessage request) {
+        return harness.ask(new KafkaRequest("g", request, CLIENT), ShareOffsetsAnswer.class);
     }
 
     private DescribedGroup describe() {
@@ -110,7 +124,7 @@ class ShareGroupTest {
     }
 
     private void prepared(Set<PartitionId> partitions) {
-        assertThat(harness.ask(new ShareRequest.Prepared("g", partitions), ShareRequest.Done.class)
+        assertThat(harness.ask(new PartitionsPrepared("g", partitions), AdminRequest.Done.class)
                         .error())
                 .isEqualTo(Errors.NONE);
     }
@@ -217,14 +231,14 @@ class ShareGroupTest {
     void onlyAGroupWithoutMembersForgetsTopics() {
         topic(1);
         Result told = join("a");
-        ShareRequest.Forget forget = new ShareRequest.Forget("g", Set.of(TOPIC));
-        assertThat(harness.ask(forget, ShareRequest.Forgotten.class).error()).isEqualTo(Errors.NON_EMPTY_GROUP);
+        var delete = new DeleteShareGroupOffsetsRequestData()
+                .setGroupId("g")
+                .setTopics(List.of(new DeleteShareGroupOffsetsRequestTopic().setTopicName("t")));
+        assertThat(offsets(delete).error()).isEqualTo(Errors.NON_EMPTY_GROUP);
         assertThat(told.error()).isEqualTo(Errors.NONE);
         beat("a", LEAVE_GROUP_MEMBER_EPOCH);
-        assertThat(harness.ask(forget, ShareRequest.Forgotten.class).partitions())
-                .isEqualTo(partitions(1));
-        assertThat(harness.ask(forget, ShareRequest.Forgotten.class).partitions())
-                .isEmpty();
+        assertThat(offsets(delete).partitions()).isEqualTo(partitions(1));
+        assertThat(offsets(delete).partitions()).isEmpty();
     }
 
     @Test
@@ -232,16 +246,17 @@ class ShareGroupTest {
         topic(1);
         int first = beat("a", 0).toPrepare().stateEpoch();
         beat("a", LEAVE_GROUP_MEMBER_EPOCH);
-        ShareRequest.Move move = new ShareRequest.Move("g", true);
-        int second = harness.ask(move, ShareRequest.Reset.class).stateEpoch();
-        int third = harness.ask(move, ShareRequest.Reset.class).stateEpoch();
+        var alter = new AlterShareGroupOffsetsRequestData().setGroupId("g");
+        alter.topics().add(new AlterShareGroupOffsetsRequestTopic().setTopicName("t"));
+        int second = offsets(alter).stateEpoch();
+        int third = offsets(alter).stateEpoch();
         assertThat(List.of(first, second, third)).isSorted().doesNotHaveDuplicates();
     }
 
     @Test
     void aGroupIsNotFoundedToMoveNothing() {
         topic(1);
-        assertThat(harness.ask(new ShareRequest.Move("g", false), ShareRequest.Reset.class)
+        assertThat(offsets(new AlterShareGroupOffsetsRequestData().setGroupId("g"))
                         .error())
                 .isEqualTo(Errors.NONE);
         assertThat(harness.machine().groups().size()).isZero();

@@ -9,7 +9,7 @@ import io.tailrace.broker.share.ShareStates;
 import io.tailrace.cluster.group.AdminRequest;
 import io.tailrace.cluster.group.AdminRequest.Done;
 import io.tailrace.cluster.group.consumer.PartitionId;
-import io.tailrace.cluster.group.share.ShareRequest;
+import io.tailrace.cluster.group.share.ShareOffsetsAnswer;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -20,6 +20,7 @@ import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResultCollection;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -56,7 +57,7 @@ public record DeleteGroupsApi(GroupCoordinators groups, ShareStates shares, Auth
         if (!authorizer.allows(context, AclOperation.DELETE, ResourceType.GROUP, groupId)) {
             return Future.succeededFuture(result(groupId, Errors.GROUP_AUTHORIZATION_FAILED));
         }
-        return shared(groupId).compose(partitions -> groups.ask(new AdminRequest.Delete(groupId))
+        return shared(context, groupId).compose(partitions -> groups.ask(new AdminRequest.Delete(groupId))
                 .compose(reply -> reply.map(
                         Done.class,
                         done -> (done.error() == Errors.NONE
@@ -67,12 +68,10 @@ public record DeleteGroupsApi(GroupCoordinators groups, ShareStates shares, Auth
     }
 
     /** Returns the partitions whose share state must be deleted with the group. Empty unless it is a share group. */
-    private Future<Set<PartitionId>> shared(String groupId) {
-        return groups.ask(new ShareRequest.ListPrepared(groupId))
+    private Future<Set<PartitionId>> shared(RequestContext context, String groupId) {
+        return groups.ask(context, groupId, new DescribeShareGroupOffsetsRequestData())
                 .map(reply -> reply.map(
-                        ShareRequest.Partitions.class,
-                        ShareRequest.Partitions::prepared,
-                        error -> Set.<PartitionId>of()));
+                        ShareOffsetsAnswer.class, ShareOffsetsAnswer::partitions, error -> Set.<PartitionId>of()));
     }
 
     private static DeletableGroupResult result(String groupId, Errors error) {

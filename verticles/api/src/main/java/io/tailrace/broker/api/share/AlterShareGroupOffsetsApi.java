@@ -7,8 +7,10 @@ import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
+import io.tailrace.cluster.group.AdminRequest;
 import io.tailrace.cluster.group.consumer.PartitionId;
-import io.tailrace.cluster.group.share.ShareRequest;
+import io.tailrace.cluster.group.share.PartitionsPrepared;
+import io.tailrace.cluster.group.share.ShareOffsetsAnswer;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -32,6 +34,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
+import org.jspecify.annotations.Nullable;
 
 /**
  * AlterShareGroupOffsets, key 91, version 0 (KIP-932): sets the start offsets of an empty share group, and discards its
@@ -61,11 +64,13 @@ public record AlterShareGroupOffsetsApi(
         if (request.groupId().isEmpty()) {
             return refused(Errors.INVALID_GROUP_ID, Errors.INVALID_GROUP_ID.message());
         }
-        boolean moves = request.topics().stream().anyMatch(topic -> topic.partitions().stream()
-                .anyMatch(partition -> refusal(context, topic.topicName(), partition) == Errors.NONE));
-        return groups.ask(new ShareRequest.Move(request.groupId(), moves))
+        // The coordinator gets only the topics with a valid partition, and creates no group if there is none.
+        AlterShareGroupOffsetsRequestData accepted = request.duplicate();
+        accepted.topics().removeIf(topic -> topic.partitions().stream()
+                .noneMatch(partition -> refusal(context, topic.topicName(), partition) == Errors.NONE));
+        return groups.ask(context, request.groupId(), accepted)
                 .compose(reply -> reply.map(
-                        ShareRequest.Reset.class,
+                        ShareOffsetsAnswer.class,
                         reset -> reset.error() == Errors.NONE
                                 ? topics.find(Topic.SHARE_GROUP_STATE_TOPIC_NAME)
                                         .compose(there -> move(context, request, reset.stateEpoch()))
@@ -107,9 +112,9 @@ public record AlterShareGroupOffsetsApi(
             }
         }
         return Future.all(moved)
-                .compose(all -> groups.ask(new ShareRequest.Prepared(request.groupId(), done)))
+                .compose(all -> groups.ask(new PartitionsPrepared(request.groupId(), done)))
                 .map(groupReply -> groupReply.map(
-                        ShareRequest.Done.class, known -> response, error -> new AlterShareGroupOffsetsResponseData()
+                        AdminRequest.Done.class, known -> response, error -> new AlterShareGroupOffsetsResponseData()
                                 .setErrorCode(error.code())
                                 .setErrorMessage(error.message())));
     }
@@ -131,8 +136,7 @@ public record AlterShareGroupOffsetsApi(
         answer.setErrorCode(error.code()).setErrorMessage(error == Errors.NONE ? null : error.message());
     }
 
-    private static Future<AlterShareGroupOffsetsResponseData> refused(
-            Errors error, @org.jspecify.annotations.Nullable String message) {
+    private static Future<AlterShareGroupOffsetsResponseData> refused(Errors error, @Nullable String message) {
         return Future.succeededFuture(new AlterShareGroupOffsetsResponseData()
                 .setErrorCode(error.code())
                 .setErrorMessage(message));

@@ -7,7 +7,7 @@ import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
 import io.tailrace.broker.share.ShareStates;
-import io.tailrace.cluster.group.share.ShareRequest;
+import io.tailrace.cluster.group.share.ShareOffsetsAnswer;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -58,6 +58,8 @@ public record DeleteShareGroupOffsetsApi(
         ClusterImage image = metadata.image();
         DeleteShareGroupOffsetsResponseData response = new DeleteShareGroupOffsetsResponseData();
         Map<Uuid, List<DeleteShareGroupOffsetsResponseTopic>> answers = new HashMap<>();
+        DeleteShareGroupOffsetsRequestData accepted =
+                new DeleteShareGroupOffsetsRequestData().setGroupId(request.groupId());
         for (DeleteShareGroupOffsetsRequestTopic topic : request.topics()) {
             DeleteShareGroupOffsetsResponseTopic answer =
                     new DeleteShareGroupOffsetsResponseTopic().setTopicName(topic.topicName());
@@ -68,19 +70,20 @@ public record DeleteShareGroupOffsetsApi(
             } else if (known.isEmpty()) {
                 fill(answer, Errors.UNKNOWN_TOPIC_OR_PARTITION);
             } else {
+                accepted.topics().add(topic);
                 answers.computeIfAbsent(known.get().id(), first -> new ArrayList<>())
                         .add(answer);
             }
         }
-        return groups.ask(new ShareRequest.Forget(request.groupId(), Set.copyOf(answers.keySet())))
+        return groups.ask(context, request.groupId(), accepted)
                 .compose(reply -> reply.map(
-                        ShareRequest.Forgotten.class,
-                        forgotten -> {
-                            if (forgotten.error() != Errors.NONE) {
-                                return Future.succeededFuture(refused(forgotten.error(), forgotten.message()));
+                        ShareOffsetsAnswer.class,
+                        deleted -> {
+                            if (deleted.error() != Errors.NONE) {
+                                return Future.succeededFuture(refused(deleted.error(), deleted.message()));
                             }
                             Set<Uuid> unread = new HashSet<>(answers.keySet());
-                            forgotten.partitions().forEach(partition -> unread.remove(partition.topicId()));
+                            deleted.partitions().forEach(partition -> unread.remove(partition.topicId()));
                             answers.forEach((topicId, all) -> all.forEach(answer -> {
                                 if (unread.contains(topicId)) {
                                     fill(answer, Errors.UNKNOWN_TOPIC_OR_PARTITION);
@@ -88,7 +91,7 @@ public record DeleteShareGroupOffsetsApi(
                                     fill(answer.setTopicId(topicId), Errors.NONE);
                                 }
                             }));
-                            return states.deleteAll(request.groupId(), forgotten.partitions())
+                            return states.deleteAll(request.groupId(), deleted.partitions())
                                     .map(response);
                         },
                         error -> Future.succeededFuture(refused(error, null))));

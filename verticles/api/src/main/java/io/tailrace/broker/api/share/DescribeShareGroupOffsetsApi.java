@@ -8,8 +8,7 @@ import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
 import io.tailrace.broker.share.ShareStates;
-import io.tailrace.cluster.group.share.ShareRequest.ListPrepared;
-import io.tailrace.cluster.group.share.ShareRequest.Partitions;
+import io.tailrace.cluster.group.share.ShareOffsetsAnswer;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -77,15 +76,16 @@ public final class DescribeShareGroupOffsetsApi implements KafkaApi<DescribeShar
         if (!authorizer.allows(context, AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId())) {
             return Future.succeededFuture(refused(group.groupId(), Errors.GROUP_AUTHORIZATION_FAILED));
         }
-        return groups.ask(new ListPrepared(group.groupId()))
+        return groups.ask(
+                        context, group.groupId(), new DescribeShareGroupOffsetsRequestData().setGroups(List.of(group)))
                 .compose(reply -> reply.map(
-                        Partitions.class,
+                        ShareOffsetsAnswer.class,
                         found -> describe(context, group, found),
                         error -> Future.succeededFuture(refused(group.groupId(), error))));
     }
 
     private Future<DescribeShareGroupOffsetsResponseGroup> describe(
-            RequestContext context, DescribeShareGroupOffsetsRequestGroup group, Partitions found) {
+            RequestContext context, DescribeShareGroupOffsetsRequestGroup group, ShareOffsetsAnswer found) {
         ClusterImage image = metadata.image();
         DescribeShareGroupOffsetsResponseGroup answer =
                 new DescribeShareGroupOffsetsResponseGroup().setGroupId(group.groupId());
@@ -121,14 +121,14 @@ public final class DescribeShareGroupOffsetsApi implements KafkaApi<DescribeShar
     }
 
     private static Map<String, List<Integer>> asked(
-            ClusterImage image, DescribeShareGroupOffsetsRequestGroup group, Partitions found) {
+            ClusterImage image, DescribeShareGroupOffsetsRequestGroup group, ShareOffsetsAnswer found) {
         Map<String, List<Integer>> asked = new TreeMap<>();
         List<DescribeShareGroupOffsetsRequestTopic> topics = group.topics();
         if (topics != null) {
             topics.forEach(topic -> asked.computeIfAbsent(topic.topicName(), first -> new ArrayList<>())
                     .addAll(topic.partitions()));
         } else {
-            found.prepared().forEach(partition -> image.topic(partition.topicId())
+            found.partitions().forEach(partition -> image.topic(partition.topicId())
                     .ifPresent(topic -> asked.computeIfAbsent(topic.name(), first -> new ArrayList<>())
                             .add(partition.partition())));
         }

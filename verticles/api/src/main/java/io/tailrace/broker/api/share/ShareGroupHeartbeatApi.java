@@ -8,9 +8,9 @@ import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
 import io.tailrace.cluster.group.consumer.PartitionId;
-import io.tailrace.cluster.group.share.ShareRequest;
-import io.tailrace.cluster.group.share.ShareRequest.HeartbeatAnswer;
-import io.tailrace.cluster.group.share.ShareRequest.Preparation;
+import io.tailrace.cluster.group.share.PartitionsPrepared;
+import io.tailrace.cluster.group.share.ShareHeartbeatAnswer;
+import io.tailrace.cluster.group.share.ShareHeartbeatAnswer.Preparation;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.share.ShareKey;
 import io.vertx.core.Future;
@@ -67,7 +67,7 @@ public record ShareGroupHeartbeatApi(
         }
         return groups.ask(context, request.groupId(), request)
                 .compose(reply -> reply.map(
-                        HeartbeatAnswer.class,
+                        ShareHeartbeatAnswer.class,
                         answer -> answer.toPrepare().isEmpty()
                                 ? Future.succeededFuture(answer.response())
                                 : prepare(context, request, answer),
@@ -76,7 +76,7 @@ public record ShareGroupHeartbeatApi(
 
     /** Initializes the partitions, and then repeats the heartbeat so that the response can assign them. */
     private Future<ShareGroupHeartbeatResponseData> prepare(
-            RequestContext context, ShareGroupHeartbeatRequestData request, HeartbeatAnswer first) {
+            RequestContext context, ShareGroupHeartbeatRequestData request, ShareHeartbeatAnswer first) {
         Preparation wanted = first.toPrepare();
         Set<PartitionId> done = new HashSet<>();
         return topics.find(Topic.SHARE_GROUP_STATE_TOPIC_NAME)
@@ -94,7 +94,7 @@ public record ShareGroupHeartbeatApi(
                     });
                     return Future.all(all);
                 })
-                .compose(all -> groups.ask(new ShareRequest.Prepared(request.groupId(), done)))
+                .compose(all -> groups.ask(new PartitionsPrepared(request.groupId(), done)))
                 .compose(prepared -> done.isEmpty()
                         ? Future.succeededFuture(first.response())
                         : repeat(context, request.groupId(), first.response()));
@@ -108,7 +108,7 @@ public record ShareGroupHeartbeatApi(
                 .setMemberId(first.memberId())
                 .setMemberEpoch(first.memberEpoch());
         return groups.ask(context, groupId, heartbeat)
-                .map(reply -> reply.map(HeartbeatAnswer.class, HeartbeatAnswer::response, error -> first))
+                .map(reply -> reply.map(ShareHeartbeatAnswer.class, ShareHeartbeatAnswer::response, error -> first))
                 .map(second -> second.assignment() == null ? first : second);
     }
 
