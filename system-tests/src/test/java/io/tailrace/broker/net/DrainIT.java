@@ -3,6 +3,7 @@ package io.tailrace.broker.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.Eventually;
 import io.tailrace.broker.NodeProcess;
 import java.io.EOFException;
 import java.io.IOException;
@@ -75,9 +76,8 @@ final class DrainIT {
             int own = partition;
             producers.add(threads.submit(() -> produceUntilSentAway(own, answered)));
         }
-        while (answered.get() < 300) {
-            TimeUnit.MILLISECONDS.sleep(5);
-        }
+        Eventually.until(() -> answered.get() >= 300);
+
         node.terminate();
 
         List<Integer> acknowledged = new ArrayList<>();
@@ -110,11 +110,15 @@ final class DrainIT {
                                             .setPartition(0)
                                             .setFetchOffset(0)
                                             .setPartitionMaxBytes(1 << 20))))));
-            assertThat(reader.isSilent(500)).isTrue();
+            // Requests start in order, so the fetch is waiting once this marker is stored.
+            reader.send(produce(1, 2));
+            Eventually.until(() -> end(1) == 1);
+            assertThat(reader.isAnswered(0)).isFalse();
             node.terminate();
 
             FetchResponseData answer = reader.receive(ApiKeys.FETCH, 12, 1, new FetchResponseData());
             assertThat(answer.errorCode()).isEqualTo(Errors.NONE.code());
+            reader.receive(ApiKeys.PRODUCE, 9, 2, new ProduceResponseData());
             assertThat(reader.isHungUpOn()).isTrue();
         }
         assertThat(node.awaitExit()).isEqualTo(128 + 15);

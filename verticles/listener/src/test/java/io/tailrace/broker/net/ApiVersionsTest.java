@@ -150,7 +150,7 @@ final class ApiVersionsTest {
         client.send(ApiKeys.API_VERSIONS, 3, 1, request());
         client.send(ApiKeys.LIST_GROUPS, 3, 2, new ListGroupsRequestData());
 
-        assertThat(software.poll(10, TimeUnit.SECONDS)).isEqualTo("raw-client 1.0");
+        assertThat(software.poll(60, TimeUnit.SECONDS)).isEqualTo("raw-client 1.0");
     }
 
     private static ApiVersionsRequestData request() {

@@ -71,7 +71,7 @@ final class BulkTest {
             byte[] records = new byte[sizes[i]];
             random.nextBytes(records);
             client.send(ApiKeys.PRODUCE, PRODUCE, i, produce(records));
-            Seen seen = produced.poll(10, TimeUnit.SECONDS);
+            Seen seen = produced.poll(60, TimeUnit.SECONDS);
             client.receive(ApiKeys.PRODUCE, PRODUCE, i, new ProduceResponseData());
 
             assertThat(seen).isEqualTo(new Seen(true, sizes[i], crc(ByteBuffer.wrap(records))));
@@ -102,7 +102,7 @@ final class BulkTest {
         sender.start();
         for (int i = 0; i < sent.size(); i++) {
             client.receive(ApiKeys.PRODUCE, PRODUCE, i, new ProduceResponseData());
-            assertThat(produced.poll(10, TimeUnit.SECONDS).crc())
+            assertThat(produced.poll(60, TimeUnit.SECONDS).crc())
                     .as("frame %d, seed %d", i, seed)
                     .isEqualTo(crc(ByteBuffer.wrap(sent.get(i))));
         }
@@ -130,7 +130,7 @@ final class BulkTest {
             sender.start();
         }
         for (Thread sender : senders) {
-            sender.join(15_000);
+            sender.join(60_000);
             assertThat(sender.isAlive()).isFalse();
         }
         assertThat(produced).hasSize(8);

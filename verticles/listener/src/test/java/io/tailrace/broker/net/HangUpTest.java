@@ -9,8 +9,12 @@ import io.tailrace.broker.request.RequestContext;
 import io.tailrace.broker.request.Responses;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.time.Duration;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -54,8 +58,10 @@ final class HangUpTest {
 
     @Test
     void allRequestsWithoutAcksAreHandled() throws Exception {
-        sendAndClose(0);
-        await().during(Duration.ofMillis(300)).until(() -> node.counts.total() == 1);
+        int clientPort = sendAndClose(0);
+        await().until(() -> !isEstablished(clientPort));
+        node.awaitPoll();
+        assertThat(node.counts.total()).isOne();
 
         replicas.complete();
 
@@ -68,14 +74,15 @@ final class HangUpTest {
     void requestsThatNobodyWaitsForAreCancelled() throws Exception {
         sendAndClose(-1);
 
-        await().atMost(Duration.ofSeconds(60)).until(() -> cancellations.get() == 1);
+        await().until(() -> cancellations.get() == 1);
 
         replicas.complete();
         await().until(() -> node.budget.usedBytes() == 0);
         assertThat(started).hasValueLessThan(REQUESTS);
     }
 
-    private void sendAndClose(int acks) throws Exception {
+    /** Returns the client's port. */
+    private int sendAndClose(int acks) throws Exception {
         try (RawClient client = node.connect()) {
             for (int i = 0; i < REQUESTS; i++) {
                 client.send(ApiKeys.PRODUCE, 9, i, new ProduceRequestData().setAcks((short) acks));
@@ -83,6 +90,19 @@ final class HangUpTest {
                     await().until(() -> started.get() == 1);
                 }
             }
+            return client.localPort();
         }
+    }
+
+    /** Returns true until the hang-up has reached the node's socket. Only Linux shows this, and only there it wakes the node. */
+    private boolean isEstablished(int clientPort) throws IOException {
+        Pattern established = Pattern.compile(":%04X \\w+:%04X 01 ".formatted(node.port(), clientPort));
+        for (Path table : List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"))) {
+            if (Files.exists(table)
+                    && established.matcher(Files.readString(table)).find()) {
+                return true;
+            }
+        }
+        return false;
     }
 }

@@ -12,10 +12,13 @@ import io.vertx.core.Future;
 import java.io.IOException;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
+import java.util.concurrent.Callable;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
@@ -24,6 +27,7 @@ import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -46,7 +50,7 @@ final class HostileClientsTest {
             client.send(ByteBuffer.allocate(4).putInt(length).array());
             assertThat(client.isHungUpOn()).as("length %d", length).isTrue();
         }
-        assertThat(broker.budget.usedBytes()).isZero();
+        await().until(() -> broker.budget.usedBytes() == 0);
     }
 
     @Test
@@ -200,16 +204,14 @@ final class HostileClientsTest {
     @Test
     void closesIdleConnections() throws IOException {
         restart(config().with(new ConnectionRules(100, 100, Map.of(), 100, 30_000, 10_000)));
-        RawClient client = broker.connect();
-        assertThat(ask(client)).isTrue();
-
-        assertThat(client.isHungUpOn()).isTrue();
+        assertThat(connectInTime(HostileClientsTest::ask).isHungUpOn()).isTrue();
     }
 
     @Test
     void strangersGetSmallFramesFewApisAndLittleTime() throws IOException {
         ListenerPorts plain = ListenerPorts.plain(RequestBudget.ofThisMachine());
-        restart(config().with(HASTY), plain.with((remote, session) -> new Nobody()));
+        ListenerPorts strangers = plain.with((remote, session) -> new Nobody());
+        restart(config().with(new ConnectionRules(1000, 1000, Map.of(), 600_000, 600_000, 600_000)), strangers);
         RawClient large = broker.connect();
         large.send(ByteBuffer.allocate(4).putInt(512 * 1024 + 1).array());
         assertThat(large.isHungUpOn()).isTrue();
@@ -218,13 +220,15 @@ final class HostileClientsTest {
         hurried.send(ApiKeys.HEARTBEAT, 4, 1, heartbeat());
         assertThat(hurried.isHungUpOn()).isTrue();
 
-        RawClient patient = broker.connect();
-        patient.send(
-                ApiKeys.API_VERSIONS,
-                3,
-                1,
-                new ApiVersionsRequestData().setClientSoftwareName("a").setClientSoftwareVersion("1"));
-        patient.receive(ApiKeys.API_VERSIONS, 3, 1, new ApiVersionsResponseData());
+        restart(config().with(HASTY), strangers);
+        RawClient patient = connectInTime(client -> {
+            client.send(
+                    ApiKeys.API_VERSIONS,
+                    3,
+                    1,
+                    new ApiVersionsRequestData().setClientSoftwareName("a").setClientSoftwareVersion("1"));
+            client.receive(ApiKeys.API_VERSIONS, 3, 1, new ApiVersionsResponseData());
+        });
         assertThat(patient.isHungUpOn()).isTrue();
     }
 
@@ -233,13 +237,15 @@ final class HostileClientsTest {
         ListenerPorts plain = ListenerPorts.plain(RequestBudget.ofThisMachine());
         restart(config(), plain.with((context, api, response, work) -> context.correlationId() == 1 ? 300 : 0));
         RawClient client = broker.connect();
+        long sentNanos = System.nanoTime();
         client.send(concat(
                 RawClient.frame(ApiKeys.HEARTBEAT, 4, 1, heartbeat()),
                 RawClient.frame(ApiKeys.HEARTBEAT, 4, 2, heartbeat())));
 
         client.receive(ApiKeys.HEARTBEAT, 4, 1, new HeartbeatResponseData());
-        assertThat(client.isSilent(100)).isTrue();
         client.receive(ApiKeys.HEARTBEAT, 4, 2, new HeartbeatResponseData());
+        // A slow machine only makes this longer.
+        assertThat(Duration.ofNanos(System.nanoTime() - sentNanos)).isGreaterThanOrEqualTo(Duration.ofMillis(300));
     }
 
     @Test
@@ -322,6 +328,16 @@ final class HostileClientsTest {
         client.send(ApiKeys.HEARTBEAT, 4, 1, heartbeat());
         client.receive(ApiKeys.HEARTBEAT, 4, 1, new HeartbeatResponseData());
         return true;
+    }
+
+    /** Returns a client that has completed the exchange. Connects again if a short timeout of the broker came first. */
+    private RawClient connectInTime(ThrowingConsumer<RawClient> exchange) {
+        Callable<RawClient> attempt = () -> {
+            RawClient client = broker.connect();
+            exchange.accept(client);
+            return client;
+        };
+        return await().ignoreExceptions().until(attempt, Objects::nonNull);
     }
 
     private void assertServes() throws IOException {

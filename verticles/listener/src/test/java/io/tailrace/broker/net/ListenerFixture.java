@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.net;
 
+import io.netty.util.concurrent.EventExecutor;
 import io.tailrace.broker.request.ApiRegistry;
 import io.tailrace.broker.request.BrokerFeatures;
 import io.tailrace.broker.request.KafkaApi;
@@ -9,6 +10,7 @@ import io.tailrace.broker.request.RequestContext;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
+import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,6 +69,16 @@ final class ListenerFixture implements AutoCloseable {
         RawClient client = new RawClient(port);
         clients.add(client);
         return client;
+    }
+
+    /** Returns once every event loop has polled its sockets, and so has handled all that arrived before this call. */
+    void awaitPoll() throws Exception {
+        for (EventExecutor loop : ((VertxInternal) vertx).nettyEventLoopGroup()) {
+            // A loop polls between two timers if the second is set after the first has run.
+            for (int i = 0; i < 2; i++) {
+                loop.schedule(() -> {}, 1, TimeUnit.MILLISECONDS).get(60, TimeUnit.SECONDS);
+            }
+        }
     }
 
     /** A handler out of a function. */

@@ -5,6 +5,7 @@ import static io.tailrace.broker.net.ListenerFixture.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.Eventually;
 import io.vertx.core.Future;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.net.PfxOptions;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -37,6 +39,8 @@ final class PausedTlsConsumersTest {
     @TempDir
     Path directory;
 
+    private final AtomicInteger fetches = new AtomicInteger();
+
     /** Memory is short from 2 MiB on, which two consumers with a full queue of 1 MiB would reach. */
     @Test
     void holdLittleMemoryAndStayConnected() throws Exception {
@@ -53,6 +57,7 @@ final class PausedTlsConsumersTest {
                 consumer.send(ApiKeys.FETCH, 12, 1, new FetchRequestData());
             }
 
+            Eventually.until(() -> fetches.get() == CONSUMERS);
             TimeUnit.SECONDS.sleep(3); // twice the pause that the listener allows while memory is short
 
             for (RawClient consumer : consumers) {
@@ -78,7 +83,7 @@ final class PausedTlsConsumersTest {
         public void release() {}
     }
 
-    private static ListenerFixture start(Path keys, ResponseMemory responses, FileChannel file) {
+    private ListenerFixture start(Path keys, ResponseMemory responses, FileChannel file) {
         PfxOptions identity = new PfxOptions().setPath(keys.toString()).setPassword(PASSWORD);
         ServerTls tls = new ServerTls(identity, Optional.empty(), ClientAuth.NONE, Set.of("TLSv1.3"), Set.of());
         ListenerPorts plain = ListenerPorts.plain(RequestBudget.ofThisMachine());
@@ -92,6 +97,7 @@ final class PausedTlsConsumersTest {
                 plain.metrics());
         return ListenerFixture.start(
                 ListenerFixture.config().with(Optional.of(tls)), ports, api(ApiKeys.FETCH, (context, request) -> {
+                    fetches.incrementAndGet();
                     FetchableTopicResponse topic = new FetchableTopicResponse().setTopic("t");
                     topic.partitions().add(new PartitionData().setRecords(new FileRecords(file)));
                     return Future.succeededFuture(new FetchResponseData().setResponses(List.of(topic)));

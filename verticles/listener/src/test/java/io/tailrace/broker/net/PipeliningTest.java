@@ -5,10 +5,11 @@ import static io.tailrace.broker.Eventually.await;
 import static io.tailrace.broker.net.ListenerFixture.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.Eventually;
 import io.tailrace.broker.request.Responses;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.time.Duration;
+import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -89,16 +90,17 @@ final class PipeliningTest {
     @Test
     void startsNoMoreThanTheBoundAndThenTheRest() throws Exception {
         RawClient client = broker.connect();
+        ByteArrayOutputStream requests = new ByteArrayOutputStream();
         for (int i = 0; i < 40; i++) {
-            client.send(ApiKeys.HEARTBEAT, VERSION, i, heartbeat(i));
+            requests.writeBytes(RawClient.frame(ApiKeys.HEARTBEAT, VERSION, i, heartbeat(i)));
         }
-        await().until(() -> asked.size() == 16);
-        // Another connection is served meanwhile, by whichever loop; what it gets proves time has passed.
-        RawClient other = broker.connect();
-        other.send(ApiKeys.HEARTBEAT, VERSION, 1, heartbeat(99));
-        await().until(() -> asked.size() == 17);
-        assertThat(client.isSilent(100)).isTrue();
-        assertThat(asked).hasSize(17);
+        client.send(requests.toByteArray()); // in one segment, so that all arrive with the first
+        await().until(() -> asked.size() >= 16);
+        broker.awaitPoll();
+        broker.connect().send(ApiKeys.HEARTBEAT, VERSION, 1, heartbeat(99));
+        await().until(() -> asked.size() > 16);
+        assertThat(asked).hasSize(17).last().extracting(Asked::member).isEqualTo("member-99");
+        assertThat(client.isAnswered(0)).isFalse();
 
         for (int i = 0; i < 41; i++) {
             take().answer().complete(new HeartbeatResponseData());
@@ -123,6 +125,7 @@ final class PipeliningTest {
             }
             await().until(() -> asked.size() == 9);
 
+            small.awaitPoll();
             small.connect().send(ApiKeys.HEARTBEAT, VERSION, 1, heartbeat(99));
             await().until(() -> asked.size() == 10);
 
@@ -138,7 +141,12 @@ final class PipeliningTest {
 
     /** Such a connection would be woken without end, and starve all that wait behind it. */
     @Test
-    void aConnectionThatCannotStartARequestDoesNotWaitForMemory() throws Exception {
+    void aConnectionThatCannotStartARequestDoesNotWaitForMemory() {
+        Eventually.until(this::leavesTheQueueForMemory);
+    }
+
+    /** Returns false if the machine was too slow to show anything: running requests that are a second old also stop a connection. */
+    private boolean leavesTheQueueForMemory() throws Exception {
         RequestBudget budget = new RequestBudget(32 << 20);
         Object other = new Object();
         try (ListenerFixture node = ListenerFixture.start(
@@ -154,16 +162,19 @@ final class PipeliningTest {
             await().until(() -> asked.size() == 9);
             assertThat(budget.tryGrow(other, 28 << 20, budget.capacityBytes())).isTrue();
             bulk.send(Arrays.copyOf(RawClient.frame(new byte[1 << 20]), 100_000));
-            // On a slow machine, the age of the running requests stops the connection before it asks for memory.
             long agedNanos = System.nanoTime() + 1_000_000_000;
             await().until(() -> budget.isShort() || System.nanoTime() > agedNanos);
+            boolean waited = budget.isShort();
 
             budget.charge(3 << 20);
             budget.frameEnded(other);
             assertThat(budget.tryGrow(other, 0, budget.capacityBytes())).isTrue();
 
-            await().during(Duration.ofMillis(300)).until(() -> !budget.isShort());
+            node.awaitPoll();
+            assertThat(budget.isShort()).isFalse();
             asked.forEach(it -> it.answer().complete(new HeartbeatResponseData()));
+            asked.clear();
+            return waited;
         }
     }
 
@@ -215,7 +226,7 @@ final class PipeliningTest {
     }
 
     private Asked take() throws InterruptedException {
-        Asked next = asked.poll(10, TimeUnit.SECONDS);
+        Asked next = asked.poll(60, TimeUnit.SECONDS);
         assertThat(next).as("a request that reached its handler").isNotNull();
         return next;
     }

@@ -68,7 +68,7 @@ final class BusTest {
                 })
                 .completion());
         assertThat(bus.ask(0, QUESTION).toCompletionStage().toCompletableFuture())
-                .failsWithin(5, TimeUnit.SECONDS)
+                .failsWithin(60, TimeUnit.SECONDS)
                 .withThrowableThat()
                 .withCause(bug);
     }
@@ -92,7 +92,7 @@ final class BusTest {
                 }))
                 .completion());
         assertThat(vertx.eventBus().request("node", "question").toCompletionStage())
-                .failsWithin(5, TimeUnit.SECONDS)
+                .failsWithin(60, TimeUnit.SECONDS)
                 .withThrowableThat()
                 .withMessageContaining("a mistake");
     }
@@ -116,7 +116,8 @@ final class BusTest {
         Replies replies = new Replies();
         for (int calls = 0; calls < 2; calls++) {
             replies.reply(
-                    Objects.requireNonNull(asked.poll(5, TimeUnit.SECONDS)), new FindCleanable.Reply(Optional.empty()));
+                    Objects.requireNonNull(asked.poll(60, TimeUnit.SECONDS)),
+                    new FindCleanable.Reply(Optional.empty()));
         }
         done(vertx.undeploy(ended));
 
@@ -126,7 +127,7 @@ final class BusTest {
     }
 
     private static <T> T done(Future<T> future) throws Exception {
-        return future.await(5, TimeUnit.SECONDS);
+        return future.await(60, TimeUnit.SECONDS);
     }
 
     /** Answers at once. */

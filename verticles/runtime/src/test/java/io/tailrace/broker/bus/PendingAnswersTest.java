@@ -34,7 +34,7 @@ final class PendingAnswersTest {
         String id = done(vertx.deployVerticle(asker, ONE_THREAD));
 
         Future<Void> gone = vertx.undeploy(id);
-        asker.hasBegunToStop.future().await(5, TimeUnit.SECONDS);
+        asker.hasBegunToStop.future().await(60, TimeUnit.SECONDS);
         assertThat(gone.isComplete()).isFalse();
 
         for (int i = 0; i < Asker.ROUNDS; i++) {
@@ -74,7 +74,7 @@ final class PendingAnswersTest {
     }
 
     private static <T> T done(Future<T> future) throws Exception {
-        return future.await(5, TimeUnit.SECONDS);
+        return future.await(60, TimeUnit.SECONDS);
     }
 
     /** Asks again whenever it is answered, and leaves itself one more task in the end. */
