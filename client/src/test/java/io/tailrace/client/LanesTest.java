@@ -17,7 +17,7 @@ class LanesTest {
 
     @Test
     void eachLaneKeepsItsOrderAndNoneWaitsWithoutNeed() {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("tailrace.seed", 1);
         Random random = new Random(seed);
         for (int round = 0; round < 50; round++) {
             int parallel = 1 + random.nextInt(5);

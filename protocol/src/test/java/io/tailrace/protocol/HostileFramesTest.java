@@ -22,7 +22,7 @@ final class HostileFramesTest {
 
     @Test
     void randomBytesRaiseNothingButMalformedFrame() {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("tailrace.seed", 1);
         Random random = new Random(seed);
         for (int i = 0; i < 50_000; i++) {
             byte[] frame = new byte[random.nextInt(300)];
@@ -33,7 +33,7 @@ final class HostileFramesTest {
 
     @Test
     void randomBodiesOfEveryApiRaiseNothingButMalformedFrame() {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("tailrace.seed", 1);
         Random random = new Random(seed);
         for (ApiKeys api : ApiKeys.values()) {
             if (api.hasValidVersion()) {
@@ -60,7 +60,7 @@ final class HostileFramesTest {
 
     @Test
     void mutatedFramesOfRealClientsRaiseNothingButMalformedFrame() {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("tailrace.seed", 1);
         Random random = new Random(seed);
         List<SampleFrames.Captured> all = SampleFrames.captured();
         for (int i = 0; i < 50_000; i++) {

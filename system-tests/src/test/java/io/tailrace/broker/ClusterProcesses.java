@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
-import static org.awaitility.Awaitility.await;
+import static io.tailrace.broker.Eventually.await;
 
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.browser;
 
+import io.tailrace.broker.Eventually;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,7 +14,6 @@ import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.logging.Level;
-import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.openqa.selenium.By;
 import org.openqa.selenium.OutputType;
@@ -207,7 +207,8 @@ final class Chromium implements AutoCloseable {
 
     /** Retries if the page is redrawn during the check. */
     private static ConditionFactory patience(String what) {
-        return Awaitility.await(what)
+        return Eventually.await()
+                .alias(what)
                 .atMost(PATIENCE)
                 .pollInterval(Duration.ofMillis(100))
                 .ignoreExceptionsInstanceOf(WebDriverException.class);

@@ -4,6 +4,7 @@ package io.tailrace.browser;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.Eventually;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,7 +22,6 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -156,7 +156,7 @@ final class ConsoleSharesIT {
     private static void awaitLetters(BrokerFixture node, long count) throws Exception {
         TopicPartition letters = new TopicPartition("dlq.mails", 0);
         try (Admin admin = node.admin()) {
-            Awaitility.await()
+            Eventually.await()
                     .until(() -> admin.listOffsets(Map.of(letters, OffsetSpec.latest()))
                                     .partitionResult(letters)
                                     .get()

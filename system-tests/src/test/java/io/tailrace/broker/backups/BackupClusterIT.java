@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.Eventually;
 import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.transaction.OneEpochProducer;
 import java.io.IOException;
@@ -32,7 +33,6 @@ import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.TopicPartition;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -83,7 +83,7 @@ final class BackupClusterIT {
         List<BrokerFixture> cluster = new ArrayList<>(start("new", nodes.subList(1, 3), 2));
         try (Admin admin = cluster.getFirst().admin()) {
             cluster.addAll(start("new", nodes.subList(0, 1), 1));
-            Awaitility.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(
+            Eventually.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(
                             ClusterProcesses.describe(admin, "ledger").partitions())
                     .allMatch(it -> it.isr().size() == 3));
             assertThat(check(cluster.getFirst())).isEqualTo(commits.get(WRITERS.get(0)) + commits.get(WRITERS.get(1)));
@@ -115,7 +115,7 @@ final class BackupClusterIT {
                 1));
         try (Admin admin = cluster.getFirst().admin();
                 KafkaProducer<byte[], byte[]> producer = cluster.getFirst().producer("transactional.id", "pay")) {
-            Awaitility.await()
+            Eventually.await()
                     .atMost(Backups.PATIENCE)
                     .until(() -> admin.describeCluster().nodes().get().size() == 3);
             admin.createTopics(List.of(
@@ -134,7 +134,7 @@ final class BackupClusterIT {
                 plain.send(record(INPUT, "k", "later")).get();
             }
             Backups.awaitStatus(cluster.getFirst(), "Problem: ", "(lonely-0 has no leader)", "exit 1");
-            Awaitility.await().atMost(Backups.PATIENCE).untilAsserted(() -> {
+            Eventually.await().atMost(Backups.PATIENCE).untilAsserted(() -> {
                 point.set(backups.awaitPoint());
                 assertThat(backups.restore(
                                 dir.resolve("unused"),
@@ -158,7 +158,7 @@ final class BackupClusterIT {
     }
 
     private void awaitWholePoint(Backups backups) {
-        Awaitility.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(backups.restore(
+        Eventually.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(backups.restore(
                         dir.resolve("unused"),
                         "--dry-run",
                         "--at",
@@ -206,7 +206,7 @@ final class BackupClusterIT {
                     .toList();
             Instant first;
             try {
-                Awaitility.await().atMost(Backups.PATIENCE).until(() -> commits.size() == WRITERS.size());
+                Eventually.await().atMost(Backups.PATIENCE).until(() -> commits.size() == WRITERS.size());
                 first = backups.awaitPoint();
                 awaitPoints(backups, RESTORES / 2 + 10);
                 assertThat(Backups.command(staying, "restore", "topic", "ledger", "--as", "copy"))
@@ -235,7 +235,7 @@ final class BackupClusterIT {
 
     private static void awaitPoints(Backups backups, int more) throws IOException {
         int wanted = backups.points().size() + more;
-        Awaitility.await().atMost(Backups.PATIENCE).until(() -> backups.points().size() >= wanted);
+        Eventually.await().atMost(Backups.PATIENCE).until(() -> backups.points().size() >= wanted);
     }
 
     /** Each transaction writes its number to all partitions, and commits the offset behind its first record. One in four is aborted. */

@@ -50,7 +50,6 @@ import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -235,7 +234,7 @@ final class BackupIT {
             producer.send(record(PAYMENTS, "p", "later"));
             producer.commitTransaction();
         }
-        Awaitility.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(records(restored, PAYMENTS))
+        Eventually.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(records(restored, PAYMENTS))
                 .containsExactly("0:p=committed", "4:p=later"));
         assertThat(producerIds(admin, PAYMENTS).getLast()).isGreaterThan(oldProducerId + 1_000_000_000);
         assertThat(offset(PAYMENTS, OffsetSpec.latest()).leaderEpoch().orElseThrow())
@@ -300,12 +299,12 @@ final class BackupIT {
         Backups late = new Backups(obstacle);
         assertThat(command(restored, "backup", "status")).contains("has no backup", "exit 1");
         try (BrokerFixture node = BrokerFixture.start(dir.resolve("waiting"), late.settings())) {
-            Awaitility.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(
+            Eventually.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(
                             command(node, "backup", "status"))
                     .contains("no point yet", "Problem: " + obstacle, "exit 1"));
             Files.delete(obstacle);
             late.awaitPoint();
-            Awaitility.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(
+            Eventually.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(
                             command(node, "backup", "--json"))
                     .contains("\"problem\":null", "exit 0"));
             assertThat(new JsonObject(get(node, "v1/admin/backup")).getLong("pointMs"))

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
+import static io.tailrace.broker.Eventually.await;
 import static io.tailrace.broker.Eventually.until;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.chaos.Operation.Mode;

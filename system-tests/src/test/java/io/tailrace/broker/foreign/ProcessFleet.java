@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.foreign;
 
+import static io.tailrace.broker.Eventually.await;
 import static io.tailrace.broker.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.NodeJvm;
@@ -215,7 +215,7 @@ final class ProcessFleet implements AutoCloseable {
      */
     void untilShared(String when) {
         Map<String, Set<TopicPartition>> now = new HashMap<>();
-        await(when)
+        await().alias(when)
                 .atMost(PATIENCE)
                 .pollInterval(Duration.ofMillis(200))
                 .ignoreExceptions()
@@ -241,7 +241,7 @@ final class ProcessFleet implements AutoCloseable {
         shares = now;
         Map<Member, Integer> before = new HashMap<>();
         members.forEach(member -> before.put(member, deliveries(member).size()));
-        await(when + ": work goes on")
+        await().alias(when + ": work goes on")
                 .atMost(PATIENCE)
                 .pollInterval(Duration.ofMillis(200))
                 .untilAsserted(() -> assertThat(members).allSatisfy(member -> assertThat(deliveries(member))

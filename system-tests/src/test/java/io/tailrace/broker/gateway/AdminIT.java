@@ -26,7 +26,6 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -120,7 +119,7 @@ final class AdminIT {
         assertThat(second.getInteger("total")).isEqualTo(25);
         assertThat(names(second)).hasSize(10).startsWith("page-10").endsWith("page-19");
         assertThat(names(ok("GET", "topics?search=page-&size=10&page=2", null))).hasSize(5);
-        Awaitility.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertThat(
+        Eventually.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertThat(
                         names(ok("GET", "topics?search=page-&size=1&sort=records&descending=true", null)))
                 .containsExactly("page-07"));
         assertThat(names(ok("GET", "topics?search=__", null))).isEmpty();
@@ -135,7 +134,7 @@ final class AdminIT {
                         .getJsonObject(1)
                         .getLong("end"))
                 .isEqualTo(7);
-        Awaitility.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+        Eventually.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
             JsonArray partitions = ok("GET", "topics/places", null).getJsonArray("partitionList");
             assertThat(partitions.getJsonObject(0).getLong("end")).isZero();
             assertThat(partitions.getJsonObject(1).getLong("end")).isEqualTo(7);
@@ -189,7 +188,7 @@ final class AdminIT {
         produce("moved", 1, 10);
         commit("movers", Map.of(new TopicPartition("moved", 0), new OffsetAndMetadata(20)));
         assertThat(ok("GET", "groups/movers", null).getString("state")).isEqualTo("Empty");
-        Awaitility.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertThat(
+        Eventually.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertThat(
                         ok("GET", "groups/movers", null).getLong("lag"))
                 .isEqualTo(10));
 
@@ -245,7 +244,7 @@ final class AdminIT {
                     .getJsonObject(0);
             assertThat(listed.getInteger("members")).isEqualTo(1);
         }
-        Awaitility.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertThat(
+        Eventually.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertThat(
                         send("DELETE", "groups/busy", null).statusCode())
                 .isEqualTo(200));
         refused(404, "group-id-not-found", "GET", "groups/busy", null);
@@ -258,7 +257,7 @@ final class AdminIT {
                 .isTrue();
         assertThat(cluster.getJsonArray("directories").getJsonObject(0).getLong("totalBytes"))
                 .isPositive();
-        Awaitility.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+        Eventually.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
             admin.listTopics().names().get();
             JsonArray points = ok("GET", "traffic", null).getJsonArray("points");
             assertThat(points.stream().map(JsonArray.class::cast))

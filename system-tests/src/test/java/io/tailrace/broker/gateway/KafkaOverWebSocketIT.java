@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.Eventually;
 import io.tailrace.broker.net.RawClient;
 import io.tailrace.broker.net.WebSocketWire;
 import java.io.ByteArrayOutputStream;
@@ -163,14 +164,11 @@ final class KafkaOverWebSocketIT {
             }
             open.get(0).close();
             // The place is free when the node has seen the end of the other.
-            org.awaitility.Awaitility.await()
-                    .ignoreExceptions()
-                    .atMost(60, TimeUnit.SECONDS)
-                    .untilAsserted(() -> {
-                        try (WebSocketWire next = open(few)) {
-                            ask(next, ApiKeys.API_VERSIONS, 3, versions(), new ApiVersionsResponseData());
-                        }
-                    });
+            Eventually.await().ignoreExceptions().atMost(60, TimeUnit.SECONDS).untilAsserted(() -> {
+                try (WebSocketWire next = open(few)) {
+                    ask(next, ApiKeys.API_VERSIONS, 3, versions(), new ApiVersionsResponseData());
+                }
+            });
         } finally {
             open.forEach(WebSocketWire::close);
             plain.forEach(RawClient::close);

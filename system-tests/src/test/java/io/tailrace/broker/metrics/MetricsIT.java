@@ -4,6 +4,7 @@ package io.tailrace.broker.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.Eventually;
 import io.tailrace.broker.Golden;
 import io.tailrace.broker.gateway.Socket;
 import io.vertx.core.json.JsonArray;
@@ -31,7 +32,6 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -87,7 +87,7 @@ final class MetricsIT {
 
     @Test
     void reportsTheLagOfAGroup() {
-        Awaitility.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+        Eventually.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
             String scrape = scrape();
             assertThat(value(scrape, "tailrace_group_lag_records{group=\"behind\",partition=\"0\",topic=\"measured\"}"))
                     .isEqualTo(13);
@@ -113,7 +113,7 @@ final class MetricsIT {
         try (KafkaProducer<byte[], byte[]> producer =
                 broker.producer("client.id", "shop-7", "enable.metrics.push", "true")) {
             producer.send(new ProducerRecord<>("pushes", new byte[100])).get();
-            Awaitility.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertThat(scrape())
+            Eventually.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertThat(scrape())
                     .containsPattern("\nkafka_producer_record_send_\\w+\\{client_id=\"shop-7\",\\S+} [1-9]"));
         }
     }
@@ -129,7 +129,7 @@ final class MetricsIT {
             socket.send("{\"type\":\"sub\",\"id\":1,\"topic\":\"measured\",\"from\":\"earliest\","
                     + "\"credit\":{\"records\":5,\"bytes\":100000}}");
             socket.values(5);
-            Awaitility.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+            Eventually.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
                 String scrape = scrape();
                 assertThat(value(scrape, "tailrace_gateway_sockets")).isEqualTo(1);
                 assertThat(value(scrape, "tailrace_gateway_subscriptions")).isEqualTo(1);
@@ -138,7 +138,7 @@ final class MetricsIT {
                 assertThat(value(scrape, "tailrace_gateway_starved_total")).isEqualTo(1);
             });
         }
-        Awaitility.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+        Eventually.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
             String scrape = scrape();
             assertThat(value(scrape, "tailrace_gateway_sockets")).isZero();
             assertThat(value(scrape, "tailrace_gateway_subscriptions")).isZero();
@@ -155,7 +155,7 @@ final class MetricsIT {
             }
             BrokerFixture.poll(consumer, 5);
         }
-        Awaitility.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+        Eventually.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
             String scrape = scrape();
             assertThat(value(scrape, "tailrace_topic_records_in_total{topic=\"counted\"}"))
                     .isEqualTo(5);
@@ -168,7 +168,7 @@ final class MetricsIT {
         try (Admin admin = broker.admin()) {
             admin.deleteTopics(List.of("counted")).all().get();
         }
-        Awaitility.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertThat(scrape())
+        Eventually.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertThat(scrape())
                 .doesNotContain("counted"));
     }
 

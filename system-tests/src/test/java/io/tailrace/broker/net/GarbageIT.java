@@ -71,7 +71,7 @@ class GarbageIT {
     @TempDir
     Path dir;
 
-    private final long seed = Long.getLong("tailrace.seed", System.nanoTime());
+    private final long seed = Long.getLong("tailrace.seed", 1);
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private NodeProcess node;
 

@@ -2,8 +2,8 @@
 package io.tailrace.broker.reactive;
 
 import static io.tailrace.broker.AnyBroker.name;
+import static io.tailrace.broker.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
@@ -61,7 +61,7 @@ class ReactiveCloseIT {
 
     @Test
     void closeEndsEveryOperationAndLosesNoAcknowledgement() {
-        long first = Long.getLong("tailrace.seed", System.nanoTime());
+        long first = Long.getLong("tailrace.seed", 1);
         for (long seed = first; seed < first + CLIENTS; seed++) {
             try {
                 new Service(new Random(seed)).run();

@@ -2,9 +2,9 @@
 package io.tailrace.broker.reactive;
 
 import static io.tailrace.broker.AnyBroker.name;
+import static io.tailrace.broker.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.Eventually;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,7 +30,6 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RecordTooLargeException;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -257,7 +257,7 @@ class ProduceConsumeIT {
             }
         }
         try (KafkaConsumer<byte[], byte[]> consumer = broker.consumer(partition)) {
-            Awaitility.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertThat(
+            Eventually.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertThat(
                             consumer.beginningOffsets(List.of(partition)).get(partition))
                     .isGreaterThan(20));
             assertThat(consumer.endOffsets(List.of(partition))).containsEntry(partition, 60L);

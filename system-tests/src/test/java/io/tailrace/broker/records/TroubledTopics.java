@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.records;
 
+import static io.tailrace.broker.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -85,7 +85,7 @@ public final class TroubledTopics implements AutoCloseable {
         madeAt.keySet().forEach(topic -> more.put(topic, NewPartitions.increaseTo(3)));
         admin.createPartitions(more).all().get(60, TimeUnit.SECONDS);
         for (Writer writer : writers) {
-            await(writer.topic()).atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> assertThat(
+            await().alias(writer.topic()).atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> assertThat(
                             ends(writer.topic(), 3))
                     .hasSize(3)
                     .doesNotContain(0L));
@@ -96,7 +96,7 @@ public final class TroubledTopics implements AutoCloseable {
     public void awaitProgress(int partitions) {
         for (Writer writer : writers) {
             long[] before = {-1};
-            await(writer.topic()).atMost(PATIENCE).ignoreExceptions().until(() -> {
+            await().alias(writer.topic()).atMost(PATIENCE).ignoreExceptions().until(() -> {
                 long now = ends(writer.topic(), partitions).stream()
                         .mapToLong(it -> it)
                         .sum();

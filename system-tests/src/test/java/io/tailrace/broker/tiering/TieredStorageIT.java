@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiering;
 
+import static io.tailrace.broker.Eventually.await;
 import static io.tailrace.broker.tiering.Tiers.awaitLocalStart;
 import static io.tailrace.broker.tiering.Tiers.configure;
 import static io.tailrace.broker.tiering.Tiers.eventually;
@@ -11,7 +12,6 @@ import static io.tailrace.broker.tiering.Tiers.topicSettings;
 import static io.tailrace.broker.tiering.Tiers.write;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.backups.Backups;

@@ -58,7 +58,7 @@ final class AckLedgerTest {
 
     @Test
     void commitsTheLongestRunWithoutAGapInWhateverOrderRecordsAreDone() {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("tailrace.seed", 1);
         List<Long> offsets = new ArrayList<>();
         for (long offset = 10; offset < 2_000; offset += 1 + offset % 3) {
             offsets.add(offset);

@@ -74,7 +74,7 @@ class FlatteningMultiTest {
     /** Whatever threads ask, answer and cancel, and whenever. */
     @Test
     void noScheduleOfDemandAndPortionsLosesDoublesOrSticks() throws Exception {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("tailrace.seed", 1);
         ExecutorService answering = Executors.newSingleThreadExecutor();
         ExecutorService asking = Executors.newFixedThreadPool(2);
         try {

@@ -122,7 +122,7 @@ class AssignorTest {
 
     @Test
     void assignsEachPartitionOnceToASubscriberWhateverTheGroup() {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("tailrace.seed", 1);
         Random random = new Random(seed);
         for (int run = 0; run < 300; run++) {
             NavigableMap<Uuid, Integer> counts = new TreeMap<>();

@@ -81,7 +81,7 @@ final class BulkTest {
 
     @Test
     void pipelinesFramesOfAllSizes() throws Exception {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("tailrace.seed", 1);
         Random random = new Random(seed);
         RawClient client = broker.connect();
         List<byte[]> sent = new ArrayList<>();

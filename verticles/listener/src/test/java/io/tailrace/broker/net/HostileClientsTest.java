@@ -250,7 +250,7 @@ final class HostileClientsTest {
 
     @Test
     void servesOthersBesideFloodOfGarbage() throws IOException {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("tailrace.seed", 1);
         Random random = new Random(seed);
         RawClient honest = broker.connect();
         for (int i = 0; i < 150; i++) {

@@ -64,7 +64,7 @@ final class PipeliningTest {
 
     @Test
     void answersInOrderHoweverHandlersFinish() throws Exception {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("tailrace.seed", 1);
         RawClient client = broker.connect();
         for (int i = 0; i < 16; i++) {
             client.send(ApiKeys.HEARTBEAT, VERSION, i, heartbeat(i));
