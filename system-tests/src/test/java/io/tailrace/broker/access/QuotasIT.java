@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.net.RawClient;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -16,7 +17,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -39,12 +39,12 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.ThrottlingQuotaExceededException;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaAlteration.Op;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -71,7 +71,6 @@ class QuotasIT {
                 "listener.security.protocol.map",
                 "PLAINTEXT:PLAINTEXT,OTHER:PLAINTEXT");
         admin = broker.admin();
-        broker.topic("limited", 1);
     }
 
     @AfterAll
@@ -105,75 +104,59 @@ class QuotasIT {
                 .orElseThrow();
     }
 
-    private static double produce(String clientId) throws Exception {
-        return produce(clientId, "all", RECORDS);
-    }
-
-    private static double produce(String clientId, String acks, int records) throws Exception {
-        Map<String, Object> config = Map.of(
-                "bootstrap.servers",
-                broker.address(),
-                "client.id",
-                clientId,
-                "batch.size",
-                RECORD_BYTES,
-                "linger.ms",
-                0,
-                "acks",
-                acks,
-                "enable.idempotence",
-                false);
-        try (KafkaProducer<byte[], byte[]> producer =
-                new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
+    /** Writes to the topic until the client is throttled, and returns the throttle time; 0 if it never was. */
+    private static double produce(String clientId, String topic, int records, int recordBytes) throws Exception {
+        try (KafkaProducer<byte[], byte[]> producer = broker.producer("client.id", clientId, "linger.ms", "0")) {
             for (int i = 0; i < records; i++) {
-                producer.send(new ProducerRecord<>("limited", new byte[RECORD_BYTES]))
+                producer.send(new ProducerRecord<>(topic, new byte[recordBytes]))
                         .get(60, TimeUnit.SECONDS);
+                double throttleMs = waited(producer.metrics(), "produce-throttle-time-max");
+                if (throttleMs > 0) {
+                    return throttleMs;
+                }
             }
-            return waited(producer.metrics(), "produce-throttle-time-max");
+            return 0;
         }
     }
 
-    private static double consume(String clientId) {
-        Map<String, Object> config = Map.of(
-                "bootstrap.servers",
-                broker.address(),
-                "client.id",
-                clientId,
-                "max.partition.fetch.bytes",
-                RECORD_BYTES);
-        try (KafkaConsumer<byte[], byte[]> consumer =
-                new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
-            TopicPartition partition = new TopicPartition("limited", 0);
-            consumer.assign(List.of(partition));
-            consumer.seekToBeginning(List.of(partition));
-            for (int read = 0; read < RECORDS; ) {
-                read += consumer.poll(Duration.ofSeconds(30)).count();
-            }
+    /** Reads the partition's first records in one fetch, and returns the throttle time. */
+    private static double consume(String clientId, TopicPartition partition) {
+        try (KafkaConsumer<byte[], byte[]> consumer = broker.consumer(partition, "client.id", clientId)) {
+            BrokerFixture.poll(consumer, RECORDS);
             return waited(consumer.metrics(), "fetch-throttle-time-max");
         }
     }
 
+    /** Each throttled request alone exceeds the quota of a second, so the machine's speed does not matter. */
     @Test
     void aClientThatTakesTooMuchWaits() throws Exception {
+        TopicPartition partition = broker.topic("slow", 1);
         alter(client("slow"), new Op("producer_byte_rate", 100_000.0), new Op("consumer_byte_rate", 100_000.0));
         assertThat(quotas())
                 .containsEntry(
                         client("slow"), Map.of("producer_byte_rate", 100_000.0, "consumer_byte_rate", 100_000.0));
-        assertThat(produce("slow")).isPositive();
-        assertThat(produce("other")).isZero();
-        assertThat(consume("slow")).isPositive();
-        assertThat(consume("other")).isZero();
+
+        assertThat(produce("other", "slow", RECORDS, RECORD_BYTES)).isZero();
+        assertThat(consume("other", partition)).isZero();
+        assertThat(consume("slow", partition)).isPositive();
+        assertThat(produce("slow", "slow", 1, RECORDS * RECORD_BYTES)).isPositive();
+
         alter(client("slow"), new Op("producer_byte_rate", null), new Op("consumer_byte_rate", null));
         assertThat(quotas()).doesNotContainKey(client("slow"));
-        assertThat(produce("slow")).isZero();
+        assertThat(produce("slow", "slow", 1, RECORDS * RECORD_BYTES)).isZero();
     }
 
     @Test
     void aProducerWithoutAcknowledgementsIsThrottledToo() throws Exception {
-        alter(client("silent"), new Op("producer_byte_rate", 100_000.0));
-        produce("silent", "0", RECORDS);
+        TopicPartition partition = broker.topic("silent", 1);
+        alter(client("silent"), new Op("producer_byte_rate", 1_000.0));
+        try (KafkaProducer<byte[], byte[]> producer = broker.producer("client.id", "silent", "acks", "0");
+                KafkaConsumer<byte[], byte[]> consumer = broker.consumer(partition)) {
+            producer.send(new ProducerRecord<>("silent", new byte[500_000])); // the quota of eight minutes
+            BrokerFixture.poll(consumer, 1);
+        }
         // Within the quota, were it not for what went before.
-        assertThat(produce("silent", "all", 1)).isPositive();
+        assertThat(produce("silent", "silent", 1, 1)).isPositive();
     }
 
     /** As the example in Kafka's manual sets them. */
@@ -198,10 +181,11 @@ class QuotasIT {
 
     @Test
     void aClientThatKeepsTheNodeBusyWaits() throws Exception {
+        broker.topic("busy", 1);
         alter(client("busy"), new Op("request_percentage", 0.001));
-        assertThat(produce("busy")).isPositive();
+        assertThat(produce("busy", "busy", RECORDS, RECORD_BYTES)).isPositive();
         alter(client("busy"), new Op("request_percentage", null));
-        assertThat(produce("busy", "all", 1)).isZero();
+        assertThat(produce("busy", "busy", 1, RECORD_BYTES)).isZero();
         assertThat(metrics()).contains("tailrace_listener_throttle_seconds_count{quota=\"request_percentage\"}");
     }
 
@@ -253,7 +237,7 @@ class QuotasIT {
         assertThat(quotas()).containsEntry(address, Map.of("connection_creation_rate", 1.0));
         await().until(() ->
                 closedOf(20, "127.0.0.9", "PLAINTEXT") >= 10); // names of hosts may have to be looked up first
-        assertThat(closedOf(20, "127.0.0.8", "PLAINTEXT")).isZero();
+        assertAllServed(20, "127.0.0.8");
         alter(address, new Op("connection_creation_rate", null));
         assertThat(quotas()).doesNotContainKey(address);
     }
@@ -264,7 +248,7 @@ class QuotasIT {
         await().until(() -> closedOf(20, "127.0.0.1", "OTHER") >= 10);
         set("max.connections.per.ip.overrides", "127.0.0.7:2");
         await().until(() -> closedOf(10, "127.0.0.7", "PLAINTEXT") == 8);
-        assertThat(closedOf(10, "127.0.0.6", "PLAINTEXT")).isZero();
+        assertAllServed(10, "127.0.0.6");
     }
 
     private static void set(String key, String value) throws Exception {
@@ -300,6 +284,26 @@ class QuotasIT {
             }
         }
         return closed;
+    }
+
+    /** Opens the connections at once from an address of this machine, and expects a response on each. */
+    private static void assertAllServed(int count, String from) throws IOException {
+        List<Socket> sockets = new ArrayList<>();
+        try {
+            for (int i = 0; i < count; i++) {
+                sockets.add(new Socket("127.0.0.1", broker.port(), InetAddress.getByName(from), 0));
+            }
+            for (Socket socket : sockets) {
+                socket.setSoTimeout(60_000);
+                socket.getOutputStream()
+                        .write(RawClient.frame(ApiKeys.API_VERSIONS, 0, 1, new ApiVersionsRequestData()));
+                assertThat(socket.getInputStream().read()).isNotNegative();
+            }
+        } finally {
+            for (Socket socket : sockets) {
+                socket.close();
+            }
+        }
     }
 
     private static boolean isClosed(Socket socket) throws IOException {

@@ -275,7 +275,7 @@ class TokenLoginIT {
             assertThat(answer.sessionLifetimeMs()).isBetween(1L, 3_000L);
             await().atMost(30, TimeUnit.SECONDS).until(() -> {
                 client.send(ApiKeys.METADATA, 1, 3, new MetadataRequestData().setTopics(List.of()));
-                return !client.isAnswered(200) || isClosed(client);
+                return isClosed(client);
             });
         }
     }

@@ -10,6 +10,8 @@ import io.smallrye.mutiny.Uni;
 import io.smallrye.mutiny.helpers.test.AssertSubscriber;
 import io.smallrye.mutiny.helpers.test.UniAssertSubscriber;
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.Eventually;
+import io.tailrace.broker.FreePorts;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.Consumer;
 import io.tailrace.client.Delivery;
@@ -60,13 +62,18 @@ class ReactiveServiceIT {
         fixture.broker().topic("out", 1);
         send(fixture.client(), "in", 20);
         TailraceClient second = newClient();
-        long withTwo = pass("two", producer(second));
-        long withOne = pass("one", producer(fixture.client()));
+        AtomicInteger rounds = new AtomicInteger();
+        // A send that waits for a quiet fetch takes half a second in every round. A pause of the machine spoils only
+        // one.
+        Eventually.eventually(() -> {
+            int round = rounds.incrementAndGet();
+            long withTwo = pass("two-" + round, producer(second));
+            long withOne = pass("one-" + round, producer(fixture.client()));
+            assertThat((double) withOne / withTwo)
+                    .as("%d and %d ms", withOne, withTwo)
+                    .isLessThan(5);
+        });
         second.close().await().atMost(PATIENCE);
-        // A send that waits for a quiet fetch takes half a second.
-        assertThat((double) withOne / withTwo)
-                .as("%d and %d ms", withOne, withTwo)
-                .isLessThan(5);
     }
 
     private static long pass(String group, Producer<String, String> producer) {
@@ -144,17 +151,25 @@ class ReactiveServiceIT {
 
     @Test
     void aRecordIsDoneOnceWhenItsPartitionGoesToAnotherMember() {
-        int count = 2_000;
+        int batch = 500;
         fixture.broker().topic("moves", 2);
-        send(fixture.client(), "moves", count);
+        send(fixture.client(), "moves", batch);
         Map<String, Integer> done = new ConcurrentHashMap<>();
         var first = work(done);
         await().atMost(PATIENCE).until(() -> done.size() > 100);
         var second = work(done);
-        await().atMost(PATIENCE).until(() -> done.size() == count);
+        // The first member has a backlog until the second has records, however long the rebalance takes.
+        AtomicInteger sent = new AtomicInteger(batch);
+        await().atMost(PATIENCE).until(() -> {
+            if (sent.get() - done.size() < batch) {
+                send(fixture.client(), "moves", batch);
+                sent.addAndGet(batch);
+            }
+            return !second.getItems().isEmpty();
+        });
+        await().atMost(PATIENCE).until(() -> done.size() == sent.get());
         first.cancel();
         second.cancel();
-        assertThat(second.getItems()).isNotEmpty();
         assertThat(done.values()).allMatch(times -> times == 1);
     }
 
@@ -168,7 +183,8 @@ class ReactiveServiceIT {
                         .delayIt()
                         .by(Duration.ofMillis(2))
                         .invoke(it -> {
-                            done.merge(it.record().value(), 1, Integer::sum);
+                            done.merge(
+                                    it.record().partition() + "@" + it.record().offset(), 1, Integer::sum);
                             it.acknowledge();
                         }))
                 .subscribe()
@@ -293,18 +309,17 @@ class ReactiveServiceIT {
 
     @Test
     void streamsOutliveABrokerThatIsAwayForLongerThanSendsAreTried(@TempDir Path data) {
-        BrokerFixture away = BrokerFixture.start(data);
+        int port = FreePorts.one();
+        BrokerFixture away = BrokerFixture.start(data, "listeners", "PLAINTEXT://127.0.0.1:" + port);
         away.topic("patient", 1);
         TailraceClient own = TailraceClient.create(
                 fixture.vertx(), ClientOptions.of(away.address()).withDeliveryTimeout(Duration.ofMillis(500)));
-        send(own, "patient", 1);
+        sendUntilAcknowledged(own, "patient");
         AssertSubscriber<ConsumerRecord<String, String>> reader =
                 consumer(own).read("patient", Start.earliest()).subscribe().withSubscriber(unbounded());
         AssertSubscriber<Delivery<String, String>> member =
                 consumer(own).join("patients", "patient").subscribe().withSubscriber(unbounded());
-        reader.awaitItems(1, PATIENCE);
-        member.awaitItems(1, PATIENCE);
-        int port = away.port();
+        await().until(() -> !reader.getItems().isEmpty() && !member.getItems().isEmpty());
         away.close();
         TailraceClient early = TailraceClient.create(
                 fixture.vertx(), ClientOptions.of("127.0.0.1:" + port).withDeliveryTimeout(Duration.ofMillis(500)));
@@ -316,15 +331,13 @@ class ReactiveServiceIT {
             assertThatThrownBy(() -> send(own, "patient", 1)).isInstanceOf(Exception.class);
         }
         away = BrokerFixture.start(data, "listeners", "PLAINTEXT://127.0.0.1:" + port);
-        await().atMost(PATIENCE).ignoreExceptions().until(() -> {
-            send(own, "patient", 1);
-            return true;
+        long offset = sendUntilAcknowledged(own, "patient");
+        await().untilAsserted(() -> {
+            assertThat(List.of(reader, earlyReader))
+                    .allSatisfy(stream -> assertThat(stream.getItems()).hasSizeGreaterThan((int) offset));
+            assertThat(List.of(member, earlyMember)).allSatisfy(stream -> assertThat(stream.getItems())
+                    .anyMatch(it -> it.record().offset() == offset));
         });
-        reader.awaitItems(2, PATIENCE);
-        await().atMost(PATIENCE).until(() -> member.getItems().stream()
-                .anyMatch(it -> it.record().offset() == 1));
-        earlyReader.awaitItems(2, PATIENCE);
-        earlyMember.awaitItems(2, PATIENCE);
         early.close().await().atMost(PATIENCE);
         own.close().await().atMost(PATIENCE);
         away.close();
@@ -480,6 +493,12 @@ class ReactiveServiceIT {
         send(fixture.client(), "schemas", 10);
         answer.countDown();
         assertThat(waiting.join(PATIENCE)).isTrue();
+    }
+
+    /** Returns the record's offset. A send with a short timeout may fail on a slow machine, and be stored nevertheless. */
+    private static long sendUntilAcknowledged(TailraceClient with, String topic) {
+        Uni<RecordMetadata> send = producer(with).send(new ProducerRecord<>(topic, "k", "v"));
+        return send.onFailure().retry().indefinitely().await().atMost(PATIENCE).offset();
     }
 
     private static void send(TailraceClient with, String topic, int count) {

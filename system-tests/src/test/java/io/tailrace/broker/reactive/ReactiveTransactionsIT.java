@@ -68,10 +68,10 @@ class ReactiveTransactionsIT {
     }
 
     @Test
-    void aTransactionThatIsCancelledOrTakesTooLongIsAborted() {
-        String topic = name("late");
+    void aTransactionThatIsCancelledIsAborted() {
+        String topic = name("cancelled");
         fixture.broker().topic(topic, 1);
-        Producer<String, String> producer = producer().withTransactions(name("late"), Duration.ofSeconds(2));
+        Producer<String, String> producer = producer().withTransactions(topic, Duration.ofMinutes(10));
         AtomicInteger sent = new AtomicInteger();
         var cancelled = producer.inTransaction(
                         tx -> send(tx, topic, 1).invoke(sent::incrementAndGet).chain(never -> Uni.createFrom()
@@ -80,13 +80,27 @@ class ReactiveTransactionsIT {
                 .with(never -> {});
         await().atMost(PATIENCE).until(() -> sent.get() == 1);
         cancelled.cancel();
+        producer.inTransaction(tx -> send(tx, topic, 2)).await().atMost(PATIENCE);
+        assertHas(topic, 2);
+    }
+
+    @Test
+    void aTransactionThatTakesTooLongIsAborted() {
+        String topic = name("late");
+        fixture.broker().topic(topic, 1);
+        Producer<String, String> producer = producer().withTransactions(topic, Duration.ofSeconds(2));
         assertThatThrownBy(() -> producer.inTransaction(tx -> send(tx, topic, 1)
                                 .chain(never -> Uni.createFrom().nothing()))
                         .await()
                         .atMost(PATIENCE))
                 .isInstanceOf(TimeoutException.class)
                 .hasMessageContaining("took more than 2000 ms");
-        producer.inTransaction(tx -> send(tx, topic, 2)).await().atMost(PATIENCE);
+        producer.inTransaction(tx -> send(tx, topic, 2))
+                .onFailure(TimeoutException.class) // on a slow machine, this one takes too long as well
+                .retry()
+                .indefinitely()
+                .await()
+                .atMost(PATIENCE);
         assertHas(topic, 2);
     }
 

@@ -205,16 +205,30 @@ class ShareRetriesIT {
     @Test
     void aReleasedRecordWaitsWhileOthersGoOn() throws Exception {
         node.topic("calls", 1);
-        clients.configure("callers", "share.retry.backoff.ms", "1500");
+        clients.configure("callers", "share.retry.backoff.ms", "3600000");
+        clients.configure("callers", "share.retry.backoff.max.ms", "3600000");
         clients.produce("calls", 0, 1);
         try (var consumer = clients.join("callers", "calls", EXPLICIT, "explicit")) {
             consumer.acknowledge(ShareClients.poll(consumer).get(0), AcknowledgeType.RELEASE);
             consumer.commitSync();
-            long releasedNs = System.nanoTime();
             clients.produce("calls", 1, 2);
-            ConsumerRecord<String, String> other = ShareClients.poll(consumer).get(0);
-            assertThat(other.offset()).isEqualTo(1);
-            consumer.acknowledge(other);
+            assertThat(ShareClients.poll(consumer))
+                    .extracting(ConsumerRecord::offset)
+                    .containsExactly(1L);
+        }
+    }
+
+    @Test
+    void aReleasedRecordComesBackAfterItsBackoff() throws Exception {
+        node.topic("recalls", 1);
+        clients.configure("recallers", "share.retry.backoff.ms", "1500");
+        clients.produce("recalls", 0, 1);
+        try (var consumer = clients.join("recallers", "recalls", EXPLICIT, "explicit")) {
+            ConsumerRecord<String, String> first = ShareClients.poll(consumer).get(0);
+            long releasedNs = System.nanoTime();
+            consumer.acknowledge(first, AcknowledgeType.RELEASE);
+            consumer.commitSync();
+
             ConsumerRecord<String, String> again = ShareClients.poll(consumer).get(0);
             assertThat(again.offset()).isZero();
             // Never earlier, however slow the machine.
@@ -291,7 +305,7 @@ class ShareRetriesIT {
             ConsumerRecord<String, String> record = ShareClients.poll(consumer).get(0);
             consumer.acknowledge(record, AcknowledgeType.RENEW);
             assertThat(consumer.commitSync().values()).containsExactly(Optional.empty());
-            assertThat(consumer.poll(Duration.ofMillis(500)))
+            assertThat(ShareClients.poll(consumer))
                     .extracting(ConsumerRecord::offset)
                     .as("it is still there to be acknowledged")
                     .containsExactly(0L);
