@@ -80,8 +80,6 @@ import io.tailrace.broker.group.CoordinatorTopics;
 import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.group.MemberConnections;
 import io.tailrace.broker.metrics.NodeMetrics;
-import io.tailrace.broker.mirror.NodeMirror;
-import io.tailrace.broker.mirror.OwnCluster;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.broker.request.ApiRegistry;
 import io.tailrace.broker.request.Authorizer;
@@ -148,15 +146,6 @@ final class BrokerApis {
         apis.addAll(tokens(gatekeeper.delegationTokens(), authorizer));
         apis.add(new GetTelemetrySubscriptionsApi(view));
         apis.add(new PushTelemetryApi(view, metrics.clients()));
-        OwnCluster own = new OwnCluster(
-                metadata.properties(),
-                view,
-                metadata.controller(),
-                nodes,
-                topics,
-                config.cluster().secret());
-        NodeMirror mirror = NodeMirror.start(vertx, bus, own, metrics.registry());
-        apis.replaceAll(api -> CommandConfigsApi.around(api, mirror, authorizer));
         resources.forEach(resource -> apis.replaceAll(api -> CommandConfigsApi.around(api, resource, authorizer)));
         audit.ifPresent(log -> apis.replaceAll(log::watch));
         return ApiRegistry.of(

@@ -11,6 +11,7 @@ import io.tailrace.broker.config.GroupConfig;
 import io.tailrace.broker.config.StorageConfig;
 import io.tailrace.broker.controller.MetaProperties;
 import io.tailrace.broker.gateway.ClusterLogs;
+import io.tailrace.broker.group.CoordinatorTopics;
 import io.tailrace.broker.group.GroupCoordinatorVerticle;
 import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.log.CleanerVerticle;
@@ -23,6 +24,8 @@ import io.tailrace.broker.log.ShardPorts;
 import io.tailrace.broker.log.ShardRules;
 import io.tailrace.broker.log.SyncPriority;
 import io.tailrace.broker.metrics.NodeMetrics;
+import io.tailrace.broker.mirror.NodeMirror;
+import io.tailrace.broker.mirror.OwnCluster;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.broker.nodes.NodeCallVerticle;
 import io.tailrace.broker.nodes.NodeCalls;
@@ -85,6 +88,7 @@ public final class NodeCore {
     private final Lifecycle lifecycle = new Lifecycle();
     private final Promise<Throwable> broken = Promise.promise();
     private final List<PartitionLogVerticle> logs = new CopyOnWriteArrayList<>();
+    private volatile @Nullable NodeMirror mirror;
     private volatile @Nullable ApiRegistry apis;
 
     /**
@@ -158,6 +162,7 @@ public final class NodeCore {
                 Component.verticle("scrub", vertx, this::scrub, ScrubVerticle.options())
                         .onlyIf(storage.scrub().isEnabled()),
                 new Component("schema registry", this::startRegistry, schemas::stop),
+                new Component("mirror", this::startMirror, this::stopMirror),
                 Component.starting("APIs", this::startApis));
     }
 
@@ -322,6 +327,23 @@ public final class NodeCore {
         return Future.succeededFuture();
     }
 
+    private Future<?> startMirror() {
+        OwnCluster own = new OwnCluster(
+                metadata.properties(),
+                metadata.view(),
+                metadata.controller(),
+                nodes,
+                new CoordinatorTopics(metadata.view(), metadata.controller(), config.internalTopics()),
+                config.cluster().secret());
+        mirror = NodeMirror.start(vertx, bus, own, metrics.registry());
+        return Future.succeededFuture();
+    }
+
+    private Future<?> stopMirror() {
+        NodeMirror started = mirror;
+        return started == null ? Future.succeededFuture() : started.stop();
+    }
+
     private Future<?> startApis() {
         ApiRegistry created = BrokerApis.of(
                 vertx,
@@ -334,7 +356,7 @@ public final class NodeCore {
                 audit,
                 metrics,
                 schemas,
-                List.of(backup, tiering));
+                List.of(Objects.requireNonNull(mirror), backup, tiering));
         apis = created;
         return vertx.deployVerticle(new ApiCallVerticle(bus, created));
     }

@@ -70,14 +70,9 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
         this.commands = new MirrorCommands(vertx, own, this::rounds);
     }
 
-    /** Starts the mirror, which runs until Vert.x closes. */
+    /** Starts the mirror, which runs until {@link #stop}. */
     public static NodeMirror start(Vertx vertx, Bus bus, OwnCluster own, MeterRegistry registry) {
         NodeMirror mirror = new NodeMirror(vertx, bus, own, registry);
-        mirror.vertx.addCloseHook(closed -> mirror.context.runOnContext(now -> {
-            mirror.isClosed = true;
-            mirror.reconcile();
-            closed.succeed();
-        }));
         // An alert depends on this series, so it exists without a mirror too.
         Gauge.builder("tailrace.mirror.problems", mirror, NodeMirror::problemCount)
                 .description(
@@ -87,6 +82,15 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
         own.metadata().onChange(mirror::onImage);
         mirror.onImage(own.image());
         return mirror;
+    }
+
+    /** Stops copying, and closes the connections to the source. */
+    public Future<Void> stop() {
+        return onContext(() -> {
+            isClosed = true;
+            reconcile();
+            return Future.succeededFuture();
+        });
     }
 
     private double problemCount() {
