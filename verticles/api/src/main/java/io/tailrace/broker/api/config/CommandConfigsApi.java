@@ -4,6 +4,7 @@ package io.tailrace.broker.api.config;
 import io.tailrace.broker.api.Permissions;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.broker.request.Authorizer;
+import io.tailrace.broker.request.ForwardingApi;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
 import io.tailrace.cluster.metadata.Outcome;
@@ -34,7 +35,7 @@ import org.apache.kafka.common.protocol.Errors;
  * creates ACLs, and a restore can expose any topic under another name.
  */
 public record CommandConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Resource resource, Authorizer authorizer)
-        implements KafkaApi<Q> {
+        implements ForwardingApi<Q> {
     /** The feature behind a resource type. Thread-safe; its futures never fail. */
     public interface Resource {
         byte type();
@@ -51,26 +52,6 @@ public record CommandConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Resource 
         return api.key() == ApiKeys.DESCRIBE_CONFIGS || api.key() == ApiKeys.INCREMENTAL_ALTER_CONFIGS
                 ? new CommandConfigsApi<>(api, resource, authorizer)
                 : api;
-    }
-
-    @Override
-    public ApiKeys key() {
-        return api.key();
-    }
-
-    @Override
-    public short lowestVersion() {
-        return api.lowestVersion();
-    }
-
-    @Override
-    public short highestVersion() {
-        return api.highestVersion();
-    }
-
-    @Override
-    public long answerBytes(RequestContext context, Q request) {
-        return api.answerBytes(context, request);
     }
 
     @Override
