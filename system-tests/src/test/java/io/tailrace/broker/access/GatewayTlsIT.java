@@ -111,12 +111,13 @@ final class GatewayTlsIT {
     void pagesAndStreamsComeByHttp2() throws Exception {
         try (HttpClient client = client();
                 KafkaProducer<String, String> producer = node.textProducer()) {
-            producer.send(new ProducerRecord<>("texts", "k", "by a stream")).get();
+            node.topic("streamed", 1);
+            producer.send(new ProducerRecord<>("streamed", "k", "by a stream")).get();
             HttpResponse<String> topics = client.send(
                     HttpRequest.newBuilder(address("https", "/v1/topics")).build(),
                     HttpResponse.BodyHandlers.ofString());
             assertThat(topics.version()).isEqualTo(HttpClient.Version.HTTP_2);
-            assertThat(topics.body()).contains("texts");
+            assertThat(topics.body()).contains("streamed");
             HttpResponse<String> withCookies = client.send(
                     HttpRequest.newBuilder(address("https", "/v1/topics"))
                             .header("cookie", "other-application=" + "a".repeat(15_000))
@@ -126,7 +127,7 @@ final class GatewayTlsIT {
             assertThat(withCookies.statusCode()).isEqualTo(200);
 
             HttpResponse<java.io.InputStream> stream = client.send(
-                    HttpRequest.newBuilder(address("https", "/v1/topics/texts/records?from=earliest"))
+                    HttpRequest.newBuilder(address("https", "/v1/topics/streamed/records?from=earliest"))
                             .build(),
                     HttpResponse.BodyHandlers.ofInputStream());
             try (BufferedReader lines = new BufferedReader(new InputStreamReader(stream.body(), UTF_8))) {
@@ -165,7 +166,8 @@ final class GatewayTlsIT {
         BlockingQueue<String> heard = new LinkedBlockingQueue<>();
         try (HttpClient client = client();
                 KafkaProducer<String, String> producer = node.textProducer()) {
-            producer.send(new ProducerRecord<>("texts", "k", "by a socket")).get();
+            node.topic("pushed", 1);
+            producer.send(new ProducerRecord<>("pushed", "k", "by a socket")).get();
             WebSocket socket = client.newWebSocketBuilder()
                     .subprotocols("tailrace.v1.json")
                     .buildAsync(address("wss", "/v1/socket"), new WebSocket.Listener() {
@@ -179,7 +181,7 @@ final class GatewayTlsIT {
                     .get(PATIENCE_S, TimeUnit.SECONDS);
             socket.sendText("{\"type\":\"hello\"}", true).join();
             socket.sendText(
-                            "{\"type\":\"sub\",\"id\":1,\"topic\":\"texts\",\"from\":\"earliest\",\"credit\":{\"records\":100,\"bytes\":9999}}",
+                            "{\"type\":\"sub\",\"id\":1,\"topic\":\"pushed\",\"from\":\"earliest\",\"credit\":{\"records\":100,\"bytes\":9999}}",
                             true)
                     .join();
             await().atMost(PATIENCE_S, TimeUnit.SECONDS)

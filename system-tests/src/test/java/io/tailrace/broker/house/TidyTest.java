@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -198,8 +199,9 @@ final class TidyTest {
 
     private static List<String> matches(Source source, Pattern what) {
         List<String> found = new ArrayList<>();
+        Matcher matcher = what.matcher("");
         for (int i = 0; i < source.lines().size(); i++) {
-            if (what.matcher(source.lines().get(i)).find()) {
+            if (matcher.reset(source.lines().get(i)).find()) {
                 found.add(source.path() + ":" + (i + 1) + ": "
                         + source.lines().get(i).strip());
             }
