@@ -24,8 +24,8 @@ import java.util.function.Supplier;
  * The services that the gateway needs from its node.
  *
  * @param node the identity for requests that the gateway makes on its own
- * @param sessions shared by all instances, as a client may reconnect to another one
- * @param tails the reads at the end of each partition, which all instances share
+ * @param sessions the publish sessions, which all event loops share, because a client may reconnect to another one
+ * @param tails the readers of new records at the end of each partition, which all event loops share
  * @param newcomers is called first for each new HTTP connection, on its event loop, and may close it
  */
 public record GatewayPorts(

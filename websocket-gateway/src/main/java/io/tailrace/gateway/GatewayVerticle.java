@@ -30,7 +30,7 @@ public final class GatewayVerticle extends VerticleBase {
 
     private static final String WORKERS = "tailrace-gateway";
 
-    /** How often to check whether the next sample of group lag is due. */
+    /** How often to check whether the lag of the consumer groups should be sampled again. */
     private static final long SAMPLE_MS = 5_000;
 
     /**
@@ -111,7 +111,10 @@ public final class GatewayVerticle extends VerticleBase {
                 .compose(bound -> made.listenForRegistry(config.registryPort(), config.host()));
     }
 
-    /** Uses this certificate for new connections; does nothing without TLS. Any thread may call it. */
+    /**
+     * Switches to a new TLS certificate for new connections. It does nothing if the port has no TLS. Any thread may
+     * call it.
+     */
     public Future<Boolean> renew(ServerSSLOptions tls) {
         Listener made = listener;
         return made == null || config.tls().isEmpty() ? Future.succeededFuture(false) : made.renew(tls);

@@ -10,7 +10,7 @@ import io.vertx.core.http.ServerWebSocket;
 @FunctionalInterface
 public interface KafkaSockets {
 
-    /** Creates the part for one event loop. Call it on that event loop. */
+    /** Creates the object that serves the Kafka connections of one event loop. Call it on that event loop. */
     Loop open(Vertx vertx, Context context);
 
     /** The Kafka connections of one event loop. All methods except {@link #drain} run on that event loop. */

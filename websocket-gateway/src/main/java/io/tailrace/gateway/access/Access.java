@@ -8,7 +8,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
-/** Authenticates and authorises users of the gateway by the broker's own rules. Safe from any thread. */
+/** Authenticates and authorizes the gateway's users with the broker's own credentials and ACLs. Thread-safe. */
 @FunctionalInterface
 public interface Access {
 
@@ -19,7 +19,10 @@ public interface Access {
      */
     boolean allows(KafkaPrincipal principal, String host, AclOperation operation, ResourceType type, String resource);
 
-    /** Whether the principal may do an operation on any resource of a type, existing or not (KIP-679). */
+    /**
+     * Returns true if the principal may perform the operation on at least one resource of this type, whether or not
+     * that exists yet (KIP-679).
+     */
     default boolean allowsOnAny(KafkaPrincipal principal, String host, AclOperation operation, ResourceType type) {
         return allows(principal, host, operation, type, "any");
     }
@@ -34,23 +37,32 @@ public interface Access {
         return false;
     }
 
-    /** Signs a text with the user's stored credential, so the signature changes with the password. Empty unless all nodes know the user. */
+    /**
+     * Signs bytes with a key derived from the user's stored credential, so the signature becomes invalid when the
+     * password changes. Returns empty if the user has no credential that all nodes know.
+     */
     default Optional<byte[]> seal(String user, byte[] text) {
         return Optional.empty();
     }
 
     /**
-     * Verifies a token of the identity provider; completes at once if the provider's keys are cached. The message of a failure is for the
-     * client, and the log has the cause.
+     * Verifies a token of the external identity provider. It completes at once if the provider's keys are cached. On
+     * failure, the exception's message is meant for the client; the detailed cause is logged.
      */
     default Future<Bearer> bearer(String token) {
         return Future.failedFuture("tokens of a log-in service are not taken here");
     }
 
-    /** @param untilMs the token's expiry time */
+    /**
+     * The verified user of an identity provider's token.
+     *
+     * @param untilMs the token's expiry time
+     */
     record Bearer(KafkaPrincipal principal, long untilMs) {}
 
-    /** The identity provider; empty if browsers prompt for a name and password. */
+    /**
+     * Returns the external identity provider, or empty if there is none and browsers prompt for a name and password.
+     */
     default Optional<LoginService> loginService() {
         return Optional.empty();
     }
@@ -58,7 +70,7 @@ public interface Access {
     /** Writes an event to the audit topic, if auditing is on. */
     default void tell(AccessEvent event) {}
 
-    /** Verifies a user's password. It takes milliseconds of CPU, on another thread. */
+    /** Checks a user's password. This takes milliseconds of CPU, so it runs on another thread. */
     default Future<Boolean> knows(String user, String password) {
         return Future.succeededFuture(false);
     }

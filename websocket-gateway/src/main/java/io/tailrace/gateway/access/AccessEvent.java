@@ -24,12 +24,19 @@ public record AccessEvent(
 
     private static final String DONE = "NONE";
 
-    /** @param how the authentication method, such as Basic */
+    /**
+     * Returns the audit event for a successful login.
+     *
+     * @param how the authentication method, such as Basic
+     */
     public static AccessEvent login(KafkaPrincipal principal, String host, String how) {
         return new AccessEvent(principal, host, LOGIN, "LISTENER", "HTTP", DONE, how);
     }
 
-    /** A failed login. It has no principal, as the client's identity is unverified. */
+    /**
+     * Returns the audit event for a failed login. Its principal is anonymous, because the client's identity is
+     * unverified.
+     */
     public static AccessEvent noLogin(String host, String how, String reason) {
         return new AccessEvent(
                 KafkaPrincipal.ANONYMOUS,
@@ -46,7 +53,7 @@ public record AccessEvent(
                 visitor.principal(), visitor.host(), operation, resourceType, resource, "AUTHORIZATION_FAILED", "");
     }
 
-    /** The creation of a bearer token for a page. */
+    /** Returns the audit event for the creation of a bearer token. */
     public static AccessEvent tokenMade(Visitor maker, Token token) {
         return new AccessEvent(
                 maker.principal(),
@@ -66,7 +73,10 @@ public record AccessEvent(
                 : "name=" + token.name() + " grants=" + token.grants();
     }
 
-    /** The audit event for an operation of a backend on the tokens that it has issued, such as a revocation. */
+    /**
+     * Returns the audit event for a user's operation on its own tokens, such as revoking them or fetching their signing
+     * key.
+     */
     public static AccessEvent ofTokens(Visitor maker, String operation, String details) {
         return new AccessEvent(
                 maker.principal(),

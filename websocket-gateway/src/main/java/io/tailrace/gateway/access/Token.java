@@ -20,12 +20,13 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bearer token for a page that cannot log in: a user, an expiry time and limits on access. Its signature derives from the stored
- * credential of its creator, so it is valid on every node until that password changes.
+ * A bearer token with which a web page can use the gateway without a password. It names a user, an expiry time and
+ * limits on access. Its signature derives from the stored credential of its creator, so it is valid on every node until
+ * that password changes.
  *
  * @param maker the user that created the token and is responsible for it
  * @param user the user whose ACLs apply
- * @param name the end user, who is known only to the maker; empty for none
+ * @param name the application's end user, who has no account in the cluster; empty for none
  * @param issuedMs when it was created; 0 if an earlier release created it
  * @param untilMs the expiry time
  * @param grants at least one
@@ -44,17 +45,21 @@ public record Token(
 
     public static final String NO_DATA = "{}";
 
-    /** The longest life of a token. A revocation is kept for longer. */
+    /**
+     * The maximum lifetime of a token. Revocations are kept for longer than this, so a revoked token never becomes
+     * valid again.
+     */
     public static final long MAX_SECONDS = 86_400;
 
-    /** Holds the revocations. No token can read or write it. */
+    /** The internal topic that stores token revocations. No token grants access to it. */
     public static final String REVOCATIONS_TOPIC = "__token_revocations";
 
     private static final String TOPICS = "topics";
 
     /**
-     * The field that lists the topics in a token that is restricted to some keys, instead of {@link #TOPICS}. Older
-     * releases then reject the token, rather than ignore the keys and allow all records.
+     * The JSON field that lists the topics if the token is restricted to some record keys. It differs from
+     * {@link #TOPICS} so that older releases reject such a token, instead of ignoring the restriction and allowing all
+     * records.
      */
     private static final String TOPICS_OF_KEYS = "keyTopics";
 
@@ -76,14 +81,17 @@ public record Token(
     }
 
     /**
-     * Returns the name that other clients see as the sender of this token's records; empty if the token acts as the
-     * user who created it.
+     * Returns the name that other clients see as the sender of the records that are written with this token. Returns an
+     * empty string if the token acts as the user who created it.
      */
     public String sender() {
         return !name.isEmpty() ? name : user.equals(maker) ? "" : user;
     }
 
-    /** Returns the name under which this token can be revoked: that of its end user, or else of its user. */
+    /**
+     * Returns the name by which this token is revoked: the end user's name if it has one, and otherwise the cluster
+     * user's.
+     */
     public String holder() {
         return name.isEmpty() ? user : name;
     }
@@ -97,13 +105,16 @@ public record Token(
         return name.isEmpty() && grants.equals(Grant.ofEach(topics(), first.reads(), first.writes(), first.keys()));
     }
 
-    /** Returns the topics of all grants; empty for all topics. */
+    /** Returns the topics that the grants name, or an empty list if the token is valid for all topics. */
     List<String> topics() {
         List<String> topics = grants.stream().map(Grant::topic).toList();
         return topics.equals(List.of(Grant.ANY)) ? List.of() : topics;
     }
 
-    /** Returns the signed token in the format that all releases read; empty if its creator has no password that all nodes know. */
+    /**
+     * Signs the token and encodes it in the original format, which all releases read. Returns empty if its creator has
+     * no password that all nodes know.
+     */
     public Optional<String> seal(Access access) {
         Grant first = grants.getFirst();
         KeyScope keys = first.keys();
@@ -126,7 +137,10 @@ public record Token(
         return access.seal(maker, said.getBytes(US_ASCII)).map(seal -> said + "." + text(seal));
     }
 
-    /** Verifies and parses a token; empty unless a node of this cluster signed it. It does not check the expiry time. */
+    /**
+     * Parses a token and verifies its signature. Returns empty unless a node of this cluster has signed it. It does not
+     * check the expiry time.
+     */
     public static Optional<Token> open(String sealed, Access access) {
         int dot = sealed.indexOf('.');
         if (dot < 0) {
@@ -170,7 +184,10 @@ public record Token(
         return grants.stream().anyMatch(grant -> grant.keys() != null);
     }
 
-    /** Returns the keys of a topic that the grants together allow to read; null for all records. */
+    /**
+     * Returns the record keys that the token may read in a topic, over all its grants. Returns null if it may read all
+     * records.
+     */
     @Nullable
     KeyScope readableKeys(String topic) {
         Set<ByteBuffer> keys = new HashSet<>();

@@ -8,17 +8,20 @@ import java.util.concurrent.TimeUnit;
 /** Limits how fast each end user sends to this node, over all connections (a generic cell rate algorithm). Thread-safe. */
 public final class UserRates {
 
-    /** The size of a burst: an idle user may send this many seconds' worth of its rate at once. */
+    /** The burst allowance: a user who has been idle may send as much at once as the rate permits in this time. */
     private static final long BURST_NS = TimeUnit.SECONDS.toNanos(5);
 
     private static final int MIN_PURGE_SIZE = 1024;
 
-    /** For each recent sender, the time at which its allowance is full again. */
+    /** For each user who has sent recently, the time at which the user's burst allowance will be fully restored. */
     private final Map<String, Long> fullAtNs = new HashMap<>();
 
     private int purgeSize = MIN_PURGE_SIZE;
 
-    /** Counts records or signals, and returns how many milliseconds the visitor must wait before it sends more. */
+    /**
+     * Charges records or signals to the client's rate limit. Returns how many milliseconds the client must wait before
+     * it sends more.
+     */
     public long charge(Visitor visitor, int count, long nowNs) {
         int rate = visitor.token().map(Token::rate).orElse(0);
         return rate == 0 ? 0 : charge(visitor.identity(), TimeUnit.SECONDS.toNanos(count) / rate, nowNs);

@@ -30,12 +30,12 @@ public record Visitor(
 
     private static final String SENDER_HEADER = "tailrace.sender";
 
-    /** A client without a chosen name. */
+    /** Creates the identity of a client that has not chosen a name for itself. */
     public Visitor(KafkaPrincipal principal, String host, Access access, Optional<Token> token, long untilMs) {
         this(principal, host, access, token, untilMs, "");
     }
 
-    /** A client without a token. */
+    /** Creates the identity of a client that has presented no token. */
     public Visitor(KafkaPrincipal principal, String host, Access access) {
         this(principal, host, access, Optional.empty(), FOREVER);
     }
@@ -45,7 +45,7 @@ public record Visitor(
         return new Visitor(principal, host == null ? "" : host, access);
     }
 
-    /** Returns the identity of a verified token's bearer. */
+    /** Returns the identity of a client that has presented this verified token. */
     public static Visitor bearing(Token token, String host, Access access) {
         return new Visitor(
                 new KafkaPrincipal(KafkaPrincipal.USER_TYPE, token.user()),
@@ -60,22 +60,28 @@ public record Visitor(
         return new Visitor(principal, host, access, token, untilMs, chosen);
     }
 
-    /** The client id that operators see in groups: the chosen name, else the user's name, else empty. */
+    /**
+     * Returns the client id under which this client appears in consumer groups: the name that it has chosen, or else
+     * its user's name, or else an empty string.
+     */
     public String clientId() {
         return name.isEmpty() ? user() : name;
     }
 
-    /** The keys of a topic that the visitor may read; null for all records. */
+    /** Returns the record keys that this client may read in a topic, or null if it may read all records. */
     public @Nullable KeyScope keys(String topic) {
         return token.map(it -> it.readableKeys(topic)).orElse(null);
     }
 
-    /** Returns true if a token limits the visitor to some keys, in any topic. */
+    /** Returns true if the client's token restricts it to certain record keys in at least one topic. */
     public boolean isLimitedToKeys() {
         return token.filter(Token::hasKeys).isPresent();
     }
 
-    /** Restricts a filter to the allowed keys. Returns null, and writes an audit event, if none of its keys is allowed. */
+    /**
+     * Narrows a subscription's filter to the record keys that the client may read. If that leaves no key, it writes an
+     * audit event and returns null.
+     */
     public @Nullable Filter narrowed(Filter filter, String topic) {
         KeyScope keys = keys(topic);
         Filter narrowed = keys == null ? filter : filter.within(keys);
@@ -95,7 +101,7 @@ public record Visitor(
         return refusalToWrite(record.key(), topic);
     }
 
-    /** Adds the verified sender to a record, if the token names one. */
+    /** Adds a header with the verified sender's name to a record, if the client's token names a sender. */
     public NewRecord withSender(NewRecord record) {
         String sender = token.map(Token::sender).orElse("");
         if (sender.isEmpty()) {
@@ -106,7 +112,7 @@ public record Visitor(
         return new NewRecord(record.partition(), record.key(), record.value(), headers, record.encode());
     }
 
-    /** The end user that the token names; empty for none. */
+    /** Returns the application's end user that the client's token names, or an empty string. */
     public String endUser() {
         return token.map(Token::name).orElse("");
     }
@@ -122,7 +128,10 @@ public record Visitor(
                 : "the token does not open the key of this record";
     }
 
-    /** The name of the end user, else of the user; empty without a login. */
+    /**
+     * Returns the end user that the token names, or else the authenticated user. Returns an empty string for an
+     * anonymous client.
+     */
     public String user() {
         return !endUser().isEmpty() ? endUser() : principal.equals(KafkaPrincipal.ANONYMOUS) ? "" : principal.getName();
     }
@@ -168,7 +177,7 @@ public record Visitor(
         return has(AclOperation.DESCRIBE, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
     }
 
-    /** Whether the client may change ACLs, and so could grant itself access to everything. */
+    /** Returns true if the client is an administrator: it may change ACLs, and so could grant itself any access. */
     public boolean administers() {
         return has(AclOperation.ALTER, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
     }

@@ -63,7 +63,10 @@ final class AccessRules {
                     AclPermissionType.fromString(or(ask.field("permission", String.class), "allow")));
         }
 
-        /** Turns a name like {@code orders-*} into a prefix rule. Kafka would take the asterisk literally, so the rule would match nothing. */
+        /**
+         * Validates the ACL, and turns a name like {@code orders-*} into a prefix ACL. Kafka would take the asterisk
+         * literally, so the ACL would match nothing.
+         */
         Rule meant() {
             if (!host.equals(ANYWHERE) && !NetUtil.isValidIpV4Address(host) && !NetUtil.isValidIpV6Address(host)) {
                 throw AdminException.invalid("host must be an IP address, or * for all; host names are not resolved");

@@ -27,7 +27,10 @@ record AdminCall(Visitor visitor, List<String> path, Map<String, String> query, 
         return query.getOrDefault(parameter, "");
     }
 
-    /** Matches texts that contain all words of the parameter {@code search}, in any order and case. */
+    /**
+     * Returns a predicate for texts that contain all words of the query parameter {@code search}, in any order and
+     * ignoring case.
+     */
     Predicate<String> search() {
         List<String> words =
                 List.of(text("search").toLowerCase(Locale.ROOT).strip().split("\\s+"));
@@ -37,7 +40,10 @@ record AdminCall(Visitor visitor, List<String> path, Map<String, String> query, 
         };
     }
 
-    /** Orders names by relevance: an exact match of the search, then prefix matches, then the rest, each alphabetically. */
+    /**
+     * Returns an order of names by their relevance to the search term: an exact match first, then names that begin with
+     * it, then the rest. Ties are sorted alphabetically.
+     */
     Comparator<String> byRelevance() {
         String wanted = text("search").toLowerCase(Locale.ROOT).strip();
         return Comparator.comparing(
@@ -50,7 +56,7 @@ record AdminCall(Visitor visitor, List<String> path, Map<String, String> query, 
         return "true".equals(query.get(parameter));
     }
 
-    /** Returns an integer query parameter within bounds, or {@code usual} if it is absent. */
+    /** Returns an integer query parameter, or {@code usual} if it is absent. Throws if it is out of bounds. */
     int number(String parameter, int usual, int least, int most) {
         String text = query.get(parameter);
         if (text == null) {
@@ -62,7 +68,7 @@ record AdminCall(Visitor visitor, List<String> path, Map<String, String> query, 
         return Integer.parseInt(text);
     }
 
-    /** A field of the body; null if it is not given. */
+    /** Returns a field of the request's JSON body, or null if it is absent. Throws if it has another type. */
     <T> @Nullable T field(String name, Class<T> type) {
         Object value = body.getValue(name);
         if (value == null) {

@@ -24,19 +24,22 @@ public final class AdminException extends RuntimeException {
         return new AdminException(Errors.RESOURCE_NOT_FOUND, text);
     }
 
-    /** @throws AdminException unless the code is NONE */
+    /** Throws an {@code AdminException} unless the Kafka error code is NONE. */
     static void check(short code, @Nullable String text) {
         if (code != Errors.NONE.code()) {
             throw new AdminException(Errors.forCode(code), text);
         }
     }
 
-    /** Whether the resource does not exist. */
+    /** Returns true if the request has failed because its topic, group or other resource does not exist. */
     boolean isMissing() {
         return httpStatus() == 404;
     }
 
-    /** Kafka's name of the error, in lower case with hyphens, as the other errors of the gateway are written. */
+    /**
+     * Returns the error code for the response: Kafka's name of the error, in lower case with hyphens like the gateway's
+     * own codes.
+     */
     public String code() {
         return error.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

@@ -16,14 +16,14 @@ public final class AdminRoute {
 
     private final String method;
     private final String path;
-    private final long patienceMs;
+    private final long timeoutMs;
     private final Function<AdminCall, Future<JsonObject>> answer;
 
-    /** @param patienceMs a request without an answer fails after this time */
-    AdminRoute(String method, String path, long patienceMs, Function<AdminCall, Future<JsonObject>> answer) {
+    /** @param timeoutMs the time after which a request to this route fails if it has no response yet */
+    AdminRoute(String method, String path, long timeoutMs, Function<AdminCall, Future<JsonObject>> answer) {
         this.method = method;
         this.path = path;
-        this.patienceMs = patienceMs;
+        this.timeoutMs = timeoutMs;
         this.answer = answer;
     }
 
@@ -35,8 +35,8 @@ public final class AdminRoute {
         return path;
     }
 
-    public long patienceMs() {
-        return patienceMs;
+    public long timeoutMs() {
+        return timeoutMs;
     }
 
     /** Returns the names of the path parameters, in order. */
@@ -51,7 +51,7 @@ public final class AdminRoute {
      * @param body empty if there is none
      */
     public Future<JsonObject> answer(Visitor visitor, List<String> places, Map<String, String> query, JsonObject body) {
-        // Turns a synchronous exception into a failed future.
+        // Call the handler inside compose(), so that an exception that it throws becomes a failed future.
         return Future.succeededFuture().compose(now -> answer.apply(new AdminCall(visitor, places, query, body)));
     }
 }

@@ -20,8 +20,11 @@ public final class AdminRoutes {
 
     public static final String PREFIX = "/v1/admin/";
 
-    /** The request timeout. It exceeds the cluster's slowest response, including the reset of a large group. */
-    private static final long PATIENCE_MS = 60_000;
+    /**
+     * The timeout of an admin request. It is longer than the slowest operation, such as resetting the offsets of a
+     * large group.
+     */
+    private static final long TIMEOUT_MS = 60_000;
 
     private final List<AdminRoute> table = new ArrayList<>();
     private final LagSampler sampler;
@@ -108,13 +111,15 @@ public final class AdminRoutes {
     }
 
     private void add(String method, String path, Function<AdminCall, Future<JsonObject>> answer) {
-        table.add(new AdminRoute(method, PREFIX + path, PATIENCE_MS, answer));
+        table.add(new AdminRoute(method, PREFIX + path, TIMEOUT_MS, answer));
     }
 
-    /** Adds a POST route that responds when its replica moves have finished. */
+    /**
+     * Adds a POST route with a very long timeout, for requests that respond only when replicas have finished moving.
+     */
     private void addPatient(String path, Function<AdminCall, Future<JsonObject>> answer) {
         table.add(new AdminRoute(
-                "POST", PREFIX + path, TimeUnit.SECONDS.toMillis(NodeRemoval.MOST_SECONDS) + PATIENCE_MS, answer));
+                "POST", PREFIX + path, TimeUnit.SECONDS.toMillis(NodeRemoval.MAX_SECONDS) + TIMEOUT_MS, answer));
     }
 
     /** Returns all routes. */

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** {@code GET /v1/admin/pages}: the pages that are connected to any node, their subscriptions, and rejected tokens. */
+/**
+ * {@code GET /v1/admin/pages}: reports the web pages that are connected to any node, their subscriptions, and the
+ * rejected tokens.
+ */
 record AudiencePage(Audience audience, MetadataView metadata) {
 
     private static final int MAX_REJECTIONS = 20;

@@ -12,7 +12,7 @@ import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfig
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.jspecify.annotations.Nullable;
 
-/** The state of the cluster's backup, as this node knows it. */
+/** The admin route that reports the state of the cluster's backup, as this node knows it. */
 record BackupPage(int nodeId, KafkaApis apis) {
 
     private static final short VERSION = 4;

@@ -78,7 +78,7 @@ final class ClientQuotas {
                 });
     }
 
-    /** A number, or a text such as {@code 10MB}. */
+    /** Parses a quota value, which is a JSON number or a text with a unit, such as {@code 10MB}. */
     private static double number(String name, Object value) {
         try {
             return value instanceof Number number

@@ -60,7 +60,7 @@ final class ClusterPages {
         }
         JsonArray brokers = new JsonArray();
         image.brokers().values().stream()
-                // Hide stateless nodes that are gone, as after autoscaling.
+                // Omit stateless nodes that are down: an autoscaler has probably removed them for good.
                 .filter(it -> !it.fenced() || !ScalingNodes.isStateless(it.id(), image))
                 .sorted((a, b) -> Integer.compare(a.id(), b.id()))
                 .forEach(broker -> brokers.add(broker(broker, image, sample)
@@ -126,7 +126,10 @@ final class ClusterPages {
         return directories;
     }
 
-    /** Adds a node's directories. For an offline node, these are the last known ones. */
+    /**
+     * Adds a node's log directories to the JSON array. For an offline node, these are the directories that it last
+     * reported.
+     */
     private static void add(JsonArray directories, int id, PartitionStats.Node node, boolean isReached) {
         node.directories()
                 .values()

@@ -56,8 +56,8 @@ final class ConfigPages {
     }
 
     /**
-     * Returns the defaults of Tailrace's own topic settings. DescribeConfigs omits these unless they are set, because
-     * tools that copy all settings to Kafka would fail on them.
+     * Returns the default values of the topic settings that only Tailrace has. DescribeConfigs omits such settings
+     * unless they are set, because tools that copy all settings to a Kafka cluster would fail on them.
      */
     private Stream<DescribeConfigsResourceResult> ownDefaults(List<DescribeConfigsResourceResult> described) {
         if (type != ConfigResource.Type.TOPIC) {
@@ -91,7 +91,10 @@ final class ConfigPages {
         return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** Sets keys and resets keys to their defaults. */
+    /**
+     * Changes the configuration: sets the keys in the body's {@code set}, and resets those in {@code reset} to their
+     * defaults.
+     */
     Future<JsonObject> alter(AdminCall ask) {
         AlterConfigsResource resource =
                 new AlterConfigsResource().setResourceType(type.id()).setResourceName(ask.name());

@@ -26,7 +26,7 @@ final class GroupLag {
                 .sum();
     }
 
-    /** Returns the position with the largest lag; null if there is no lag. */
+    /** Returns the committed offset of the partition with the largest lag, or null if no partition has any lag. */
     static GroupOffsets.@Nullable Committed most(List<GroupOffsets.Committed> positions) {
         return positions.stream()
                 .filter(position -> position.lag() > 0)
@@ -34,7 +34,10 @@ final class GroupLag {
                 .orElse(null);
     }
 
-    /** Returns the age of the first unread record in the partition with the largest lag: 0 without lag, -1 if unknown. Never fails. */
+    /**
+     * Returns a group's lag in milliseconds: the age of the first unread record in the partition with the most unread
+     * records. It is 0 without lag, and -1 if unknown. Never fails.
+     */
     Future<Long> ms(List<GroupOffsets.Committed> positions) {
         return positions.stream()
                 .max(Comparator.comparingLong(GroupOffsets.Committed::lag))

@@ -16,7 +16,7 @@ import org.apache.kafka.common.message.OffsetFetchResponseData;
 /** Reads the committed offsets of groups. */
 final class GroupOffsets {
 
-    /** The last API version that identifies topics by name. */
+    /** The OffsetFetch version to use. It is the last one that identifies topics by name. */
     private static final int BY_NAME = 9;
 
     private final KafkaApis apis;
@@ -50,7 +50,10 @@ final class GroupOffsets {
         }
     }
 
-    /** Returns each group's offsets, sorted by partition. A group has none if access is denied or its coordinator is moving. */
+    /**
+     * Returns each group's committed offsets, sorted by partition. A group's list is empty if access is denied or its
+     * coordinator is moving.
+     */
     Future<Map<String, List<Committed>>> committed(Visitor visitor, List<String> groups) {
         if (groups.isEmpty()) {
             return Future.succeededFuture(Map.of());

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupOperations {
 
-    /** The last API version that identifies topics by name. */
+    /** The OffsetCommit version to use. It is the last one that identifies topics by name. */
     private static final int BY_NAME = 9;
 
     private static final int NO_GENERATION = -1;
@@ -160,7 +160,7 @@ final class GroupOperations {
         AdminException.check(error, members ? "the group has members; stop them first" : null);
     }
 
-    /** Deletes the offsets of a group of any type in one topic. */
+    /** Deletes a group's offsets for one topic. It works for share groups too. */
     Future<JsonObject> deleteOffsets(AdminCall ask) {
         String topic = ask.text("topic");
         if (topic.isEmpty()) {

@@ -37,8 +37,11 @@ final class GroupPages {
     /** States of groups without members. */
     private static final Set<String> EMPTY = Set.of("Empty", "Dead");
 
-    /** Maximum partitions per group for which the age of the first unread record is reported. */
-    private static final int MOST_TIMED = 200;
+    /**
+     * The maximum number of a group's partitions for which the lag is also reported as a time, which costs a log read
+     * for each.
+     */
+    private static final int MAX_TIMED = 200;
 
     private final MetadataView metadata;
     private final KafkaApis apis;
@@ -85,7 +88,10 @@ final class GroupPages {
         });
     }
 
-    /** Sorts by the last sampled lag, as the current lag would need a request for every group on each page. */
+    /**
+     * Returns the requested sort order of the groups. Sorting by lag uses the last sampled values, because the current
+     * lag would need a request for every group in the cluster.
+     */
     private Comparator<ListedGroup> order(AdminCall ask) {
         Comparator<ListedGroup> byId = Comparator.comparing(ListedGroup::groupId);
         Comparator<ListedGroup> order =
@@ -113,7 +119,10 @@ final class GroupPages {
         return report.fallsBehind(group.groupId(), hasMembers(group));
     }
 
-    /** Sorts the rows of one page by their current values, because the page was selected by older, sampled ones. */
+    /**
+     * Sorts the rows of one page again by their current lag. The page was selected by older, sampled values, so it
+     * might otherwise look unsorted.
+     */
     private static JsonArray asShown(AdminCall ask, JsonArray rows) {
         String field =
                 switch (ask.text("sort")) {
@@ -302,7 +311,7 @@ final class GroupPages {
         Future<Described> described = described(ask, id);
         Future<Map<String, List<GroupOffsets.Committed>>> committed = offsets.committed(ask.visitor(), List.of(id));
         Future<List<Long>> behind = committed.compose(all -> each(all.getOrDefault(id, List.of()).stream()
-                .limit(MOST_TIMED)
+                .limit(MAX_TIMED)
                 .map(lag::ms)
                 .toList()));
         return Future.all(described, behind).map(done -> {
@@ -311,7 +320,7 @@ final class GroupPages {
         });
     }
 
-    /** Describes a group of unknown type. */
+    /** Describes a group whose type is not known, by trying the describe request of each group protocol. */
     private Future<Described> described(AdminCall ask, String id) {
         List<String> one = List.of(id);
         return Future.all(modern(ask, one), classic(ask, one))

@@ -5,7 +5,7 @@ import io.tailrace.gateway.access.Visitor;
 import io.vertx.core.Future;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** Calls the handlers of Kafka's APIs that also serve Kafka clients. The broker implements it. */
+/** Lets the gateway call the same Kafka API handlers that serve Kafka clients. The broker implements it. */
 @FunctionalInterface
 public interface KafkaApis {
 

@@ -24,17 +24,17 @@ public final class LagHistory {
     static final long INTERVAL_MS = 5_000;
 
     /** The maximum pause between two samples. */
-    private static final long LONGEST_PAUSE_MS = 20 * INTERVAL_MS;
+    private static final long MAX_PAUSE_MS = 20 * INTERVAL_MS;
 
-    /** The pause between samples while all groups are idle and the history has no readers. */
+    /** The time between lag samples while no group's lag changes and nobody views the history. */
     private static final long CALM_PAUSE_MS = 6 * INTERVAL_MS;
 
-    /** After the history was read, it counts as being watched for this long, and samples are taken more often. */
+    /** For this long after someone has read the lag history, it counts as watched, and samples are taken more often. */
     private static final long ATTENTION_MS = 60_000;
 
     /**
-     * Sampling may take at most 1/n of the time. The two constants give n while the history is being watched, and while
-     * it is not.
+     * The pause between two samples is at least this many times as long as a sample takes, while someone watches the
+     * history. The next constant applies while nobody does.
      */
     private static final long SHARE_WATCHED = 20;
 
@@ -46,7 +46,10 @@ public final class LagHistory {
      */
     private static final long BEHIND_MS = 90_000;
 
-    /** A growth in age counts only if it is at least 1/n of the elapsed time. Less is noise. */
+    /**
+     * The age of a group's first unread record counts as growing only if it grows by more than the elapsed time divided
+     * by this. Less is noise.
+     */
     private static final long GROWTH = 20;
 
     /**
@@ -54,9 +57,9 @@ public final class LagHistory {
      */
     private static final long PACE_MS = 25_000;
 
-    private static final int MOST_POINTS = 150_000;
-    private static final int MOST_OF_A_GROUP = (int) (3_600_000 / INTERVAL_MS);
-    private static final int LEAST_OF_A_GROUP = 12;
+    private static final int MAX_POINTS = 150_000;
+    private static final int MAX_PER_GROUP = (int) (3_600_000 / INTERVAL_MS);
+    private static final int MIN_PER_GROUP = 12;
 
     private final Map<String, Deque<Point>> groups = new HashMap<>();
     private final LongSupplier clock;
@@ -74,7 +77,7 @@ public final class LagHistory {
     }
 
     /**
-     * One sample of a group.
+     * One sample of a group's lag.
      *
      * @param behindMs the age of the first unread record; -1 if unknown
      * @param most the partition with the largest lag; null without lag
@@ -96,7 +99,10 @@ public final class LagHistory {
             return records == other.records && (records == 0 || behindMs == other.behindMs);
         }
 
-        /** Reuses the partition object of another point, so that an hour of points keeps only one copy. */
+        /**
+         * Returns this sample with the previous sample's TopicPartition object if they are equal, so that an hour of
+         * samples holds only one copy.
+         */
         private Point sharing(@Nullable Point other) {
             return other == null || !Objects.equals(most, other.most)
                     ? this
@@ -107,7 +113,7 @@ public final class LagHistory {
     /** The read and write rates, in records per second, in the partition where a group has the most lag. */
     public record Pace(double read, double written) {}
 
-    /** Whether the next sample is due. The caller that gets true must take it; other callers get false until then. */
+    /** Returns true if the next lag sample is due. Only one caller gets true, and must take the sample. */
     synchronized boolean isDue() {
         long nowMs = clock.getAsLong();
         long sinceMs = nowMs - sampledMs;
@@ -120,17 +126,17 @@ public final class LagHistory {
 
     private long pauseMs(boolean isWatched) {
         long leastMs = isCalm && !isWatched ? CALM_PAUSE_MS : INTERVAL_MS;
-        return Math.clamp(tookMs * (isWatched ? SHARE_WATCHED : SHARE_UNWATCHED), leastMs, LONGEST_PAUSE_MS);
+        return Math.clamp(tookMs * (isWatched ? SHARE_WATCHED : SHARE_UNWATCHED), leastMs, MAX_PAUSE_MS);
     }
 
-    /** Adds the sample that was due. */
+    /** Adds a sample of all groups, after {@link #isDue} has returned true. */
     synchronized void add(Map<String, Point> sample) {
         long nowMs = clock.getAsLong();
         tookMs = nowMs - sampledMs;
         sampledMs = nowMs;
         isCalm = sample.entrySet().stream().allMatch(it -> isKnown(it.getKey(), it.getValue()));
         groups.keySet().retainAll(sample.keySet());
-        int most = Math.clamp(MOST_POINTS / Math.max(1, sample.size()), LEAST_OF_A_GROUP, MOST_OF_A_GROUP);
+        int most = Math.clamp(MAX_POINTS / Math.max(1, sample.size()), MIN_PER_GROUP, MAX_PER_GROUP);
         sample.forEach((group, point) -> add(groups.computeIfAbsent(group, id -> new ArrayDeque<>()), point, most));
     }
 
@@ -139,7 +145,10 @@ public final class LagHistory {
         return points != null && point.isLike(points.getLast());
     }
 
-    /** Adds a point. Of a run of equal points, only the first and the last are kept. */
+    /**
+     * Appends a sample to a group's history. To save memory, only the first and the last of consecutive equal samples
+     * are kept.
+     */
     private static void add(Deque<Point> points, Point point, int most) {
         Point last = points.pollLast();
         Point added = point.sharing(last);
@@ -155,7 +164,7 @@ public final class LagHistory {
         }
     }
 
-    /** Returns a group's points, oldest first. */
+    /** Returns a group's lag samples, oldest first. */
     synchronized List<Point> of(String group) {
         lookedMs = clock.getAsLong();
         Deque<Point> points = groups.get(group);
@@ -178,7 +187,10 @@ public final class LagHistory {
                 && now.behindMs - before.behindMs > (now.timeMs - before.timeMs) / GROWTH;
     }
 
-    /** Returns the read and write rates; null if the group has no lag, or its largest lag was in another partition. */
+    /**
+     * Returns the rates at which the group reads, and producers write, in the partition with the group's largest lag.
+     * Returns null if the group has no lag, or if that partition has changed within the measuring window.
+     */
     synchronized @Nullable Pace pace(String group) {
         Point now = latest(group);
         Point before = now == null ? null : before(group, now);

@@ -8,7 +8,10 @@ import java.util.List;
 /** Adds to a group's description whether the group keeps up, and the reason if it does not. */
 record LagReport(LagHistory history) {
 
-    /** Whether a group with members falls behind. An abandoned group's lag grows too, but is no problem. */
+    /**
+     * Returns true if the group has members and is falling behind. The lag of a group without members grows too, but
+     * that is not reported as a problem.
+     */
     boolean fallsBehind(String group, boolean hasMembers) {
         return hasMembers && history.isFallingBehind(group);
     }
@@ -32,7 +35,10 @@ record LagReport(LagHistory history) {
         json.put("mostLag", place);
     }
 
-    /** Returns the lag history, oldest first: time, records, and the age of the first unread record. */
+    /**
+     * Returns a group's lag history as JSON, oldest first. Each entry has the time, the lag in records, and the age of
+     * the first unread record.
+     */
     JsonArray lately(String group) {
         JsonArray points = new JsonArray();
         history.of(group)

@@ -74,7 +74,8 @@ public final class LagSampler {
                             .sorted(Comparator.comparing(group -> !GroupPages.hasMembers(group)))
                             .limit(MAX_GROUPS)
                             .toList();
-                    // Partitions are sampled even without groups, to record the disks of nodes that may go offline.
+                    // Sample the partitions even if there are no groups. That records each node's disks, so that they
+                    // can still be shown if the node goes offline.
                     Future<?> done = stats.sample();
                     for (int from = 0; from < groups.size(); from += GROUPS_PER_REQUEST) {
                         List<ListedGroup> some =

@@ -31,7 +31,10 @@ record MemberSummary(String id, @Nullable String instance, String client, String
                         .toList());
     }
 
-    /** Only the assignments of consumers can be parsed. Those of other protocols, such as Connect, are opaque. */
+    /**
+     * Summarizes a member of a classic group. Its partitions are known only if it is a consumer; the assignments of
+     * other protocols, such as Connect, are opaque.
+     */
     static MemberSummary of(DescribeGroupsResponseData.DescribedGroupMember member, String protocolType) {
         return new MemberSummary(
                 member.memberId(),
@@ -49,7 +52,7 @@ record MemberSummary(String id, @Nullable String instance, String client, String
             return ConsumerProtocol.deserializeAssignment(ByteBuffer.wrap(assignment))
                     .partitions();
         } catch (SchemaException | SerializationException | java.nio.BufferUnderflowException unreadable) {
-            // Any client can claim to be a consumer and send invalid bytes.
+            // Show no partitions. Any client can claim to be a consumer and send an invalid assignment.
             return List.of();
         }
     }

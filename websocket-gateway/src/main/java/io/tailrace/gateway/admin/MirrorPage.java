@@ -15,7 +15,10 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 
-/** The state of the mirror of another cluster. Topics that need attention come first. */
+/**
+ * The admin route that reports the state of the mirror, which copies another cluster into this one. Topics that need
+ * attention are listed first.
+ */
 record MirrorPage(KafkaApis apis) {
     private static final Comparator<JsonObject> BY_URGENCY = Comparator.comparing(
                     (JsonObject it) -> it.getString("problem") == null)

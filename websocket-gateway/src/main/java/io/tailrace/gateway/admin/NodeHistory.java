@@ -24,7 +24,7 @@ public final class NodeHistory {
         this.clock = clock;
     }
 
-    /** Creates a history that follows the metadata. */
+    /** Creates a history that updates itself whenever the cluster's metadata changes. */
     public static NodeHistory of(MetadataView metadata) {
         NodeHistory history = new NodeHistory(System::currentTimeMillis);
         metadata.onChange(history::apply);

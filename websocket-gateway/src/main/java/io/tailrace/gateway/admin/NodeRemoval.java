@@ -29,8 +29,8 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class NodeRemoval {
 
-    /** The maximum wait for a drain. Moving much data takes hours. */
-    static final int MOST_SECONDS = 86_400;
+    /** The maximum time that a request waits for a node to be drained. Moving much data takes hours. */
+    static final int MAX_SECONDS = 86_400;
 
     private static final long LOOK_MS = 1_000;
 
@@ -73,8 +73,8 @@ final class NodeRemoval {
                 .sorted()
                 .toList();
         List<Integer> staying = nodes.subList(0, Math.min(wanted, nodes.size()));
-        // Nodes that were being drained and now stay may have lost replicas, so mark them as joining to get their share
-        // back.
+        // Some of the nodes that stay may have been partly drained by an earlier request. Mark them as joining, so that
+        // the controller moves replicas back to them.
         return mark(ask, staying.stream().filter(this::isLeaving).toList(), ScalingNodes.JOINING)
                 .compose(marked -> drain(ask, nodes.subList(staying.size(), nodes.size())));
     }
@@ -109,7 +109,7 @@ final class NodeRemoval {
     }
 
     private Future<JsonObject> drain(AdminCall ask, List<Integer> leaving) {
-        int seconds = ask.number("seconds", MOST_SECONDS, 1, MOST_SECONDS);
+        int seconds = ask.number("seconds", MAX_SECONDS, 1, MAX_SECONDS);
         long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
         return mark(ask, leaving.stream().filter(node -> !isLeaving(node)).toList(), ScalingNodes.LEAVING)
                 .compose(marked -> untilEmpty(ask, leaving, deadlineNanos))

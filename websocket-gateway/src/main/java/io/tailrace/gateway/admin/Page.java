@@ -9,11 +9,11 @@ import java.util.function.Function;
 /** One page of a long list. */
 record Page(int index, int size) {
 
-    private static final int USUAL = 50;
-    private static final int MOST = 500;
+    private static final int DEFAULT_SIZE = 50;
+    private static final int MAX_SIZE = 500;
 
     static Page of(AdminCall ask) {
-        return new Page(ask.number("page", 0, 0, 1_000_000), ask.number("size", USUAL, 1, MOST));
+        return new Page(ask.number("page", 0, 0, 1_000_000), ask.number("size", DEFAULT_SIZE, 1, MAX_SIZE));
     }
 
     <T> List<T> cut(List<T> all) {

@@ -24,7 +24,10 @@ final class PartitionMoves {
         this.apis = apis;
     }
 
-    /** Moves each partition under {@code replicas} to the listed nodes; null cancels its move. */
+    /**
+     * Reassigns partitions. The body's {@code replicas} maps each partition to its new nodes, or to null to cancel its
+     * reassignment.
+     */
     Future<JsonObject> alter(AdminCall ask) {
         ReassignableTopic topic = new ReassignableTopic().setName(ask.name());
         for (Map.Entry<String, Object> move : ask.required("replicas", JsonObject.class)) {

@@ -17,8 +17,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sizes and end offsets of all partitions, and the disks of all nodes. A sample is cached for a second, so ten console windows cause no
- * more shard requests than one.
+ * Collects the sizes and end offsets of all partitions, and the disks of all nodes. The result is cached for a second,
+ * so that ten open consoles cause no more requests to the log shards than one.
  */
 final class PartitionStats {
 
@@ -56,7 +56,7 @@ final class PartitionStats {
             return partitions.get(partition);
         }
 
-        /** Returns the bytes of all replicas on reachable nodes. */
+        /** Returns the total size of the partition's replicas on the reachable nodes. */
         long bytes(PartitionKey partition) {
             return stored.getOrDefault(partition, 0L);
         }
@@ -97,7 +97,7 @@ final class PartitionStats {
     Future<Sample> sample() {
         long nowMs = System.currentTimeMillis();
         Future<Sample> known = newest;
-        // A clock that was set back must not keep a sample fresh for ever.
+        // Also treat the cached sample as stale if the clock was set back, or it could stay cached for a long time.
         boolean fresh = known != null && nowMs >= takenMs && nowMs - takenMs < FRESH_MS && !known.failed();
         if (known != null && fresh) {
             return known;
@@ -109,7 +109,10 @@ final class PartitionStats {
         return asked;
     }
 
-    /** Takes a fresh sample, for callers that must see the latest writes. It costs one request to each shard. */
+    /**
+     * Collects the statistics anew instead of using the cache, for callers that must see the latest writes. It costs
+     * one request to each log shard.
+     */
     Future<Sample> now() {
         newest = null;
         return sample();

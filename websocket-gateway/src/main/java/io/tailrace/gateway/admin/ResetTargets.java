@@ -26,7 +26,7 @@ final class ResetTargets {
         this.apis = apis;
     }
 
-    /** The target that a request names. */
+    /** The position to which a request wants to reset a group's offsets. */
     sealed interface Target {
 
         record Earliest() implements Target {}
@@ -35,10 +35,10 @@ final class ResetTargets {
 
         record Offset(long offset) implements Target {}
 
-        /** The first record at or after this time; the end if there is none. */
+        /** Resets to the first record at or after this time, or to the end if there is none. */
         record Timestamp(long timestampMs) implements Target {}
 
-        /** Moves forward by this many records, or back if it is negative. */
+        /** Moves the current offset forward by this many records, or back if the number is negative. */
         record Shift(long records) implements Target {}
 
         static Target of(AdminCall ask) {
@@ -71,7 +71,11 @@ final class ResetTargets {
         }
     }
 
-    /** @param current the committed offsets; negative for partitions without one */
+    /**
+     * Computes the new offset of each partition.
+     *
+     * @param current the committed offsets; negative for partitions without one
+     */
     Future<Map<TopicPartition, Long>> find(Visitor visitor, Target target, Map<TopicPartition, Long> current) {
         List<TopicPartition> partitions = new ArrayList<>(current.keySet());
         Future<Map<TopicPartition, Long>> earliest =

@@ -13,7 +13,10 @@ import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 
-/** The effective retention of topics, from the topic's own setting or the node's default. */
+/**
+ * Looks up the effective retention settings of topics, which come from the topic's own configuration or the node's
+ * default.
+ */
 final class Retention {
 
     private static final Map<String, String> FIELDS = Map.of(
@@ -28,8 +31,8 @@ final class Retention {
     }
 
     /**
-     * Adds the retention settings to the JSON of these topics. It skips topics whose settings the user may not read, so
-     * that no denial is audited.
+     * Adds the retention settings to the JSON of these topics. It does not ask for topics whose settings the user may
+     * not read, so that listing topics writes no denials to the audit log.
      */
     Future<Void> tell(Visitor visitor, List<JsonObject> topics) {
         Map<String, JsonObject> byName = new HashMap<>();

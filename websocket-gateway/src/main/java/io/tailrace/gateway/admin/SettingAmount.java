@@ -13,7 +13,10 @@ final class SettingAmount {
 
     private SettingAmount() {}
 
-    /** Converts a value to milliseconds or bytes, if the setting's name ends with that unit. */
+    /**
+     * Converts a value with a unit to plain milliseconds or bytes, if the setting is a duration or a size. Other values
+     * are returned unchanged.
+     */
     static String plain(String name, String value) {
         boolean isTime = Quantities.isDuration(name);
         if (!isTime && !Quantities.isSize(name) || NUMBER.matcher(value.strip()).matches()) {

@@ -54,13 +54,13 @@ final class SharePages {
     }
 
     /**
-     * A group in a list.
+     * The summary of a share group for the list of groups.
      *
      * @param lag in records; -1 if it is not known
      */
     record Row(int members, int topics, long lag, List<GroupOffsets.Committed> positions) {}
 
-    /** Returns a row for each group that can be described. */
+    /** Returns the summary of each of these share groups, for the list of groups. */
     Future<Map<String, Row>> rows(AdminCall ask, List<String> ids) {
         if (ids.isEmpty()) {
             return Future.succeededFuture(Map.of());
@@ -89,7 +89,10 @@ final class SharePages {
                 .map(ShareGroupDescribeResponseData::groups);
     }
 
-    /** Returns each group's start offset in the partitions that it has begun to read. All earlier records are finished. */
+    /**
+     * Returns each share group's start offset in the partitions that it has begun to read. The group has finished with
+     * all records below that offset.
+     */
     Future<Map<String, List<GroupOffsets.Committed>>> positions(Visitor visitor, List<String> ids) {
         if (ids.isEmpty()) {
             return Future.succeededFuture(Map.of());
@@ -136,7 +139,10 @@ final class SharePages {
                 .sum();
     }
 
-    /** Like {@link GroupPages#describe}, with the locked records and the dead letter topic. */
+    /**
+     * Describes a share group as {@link GroupPages#describe} does other groups, and adds the records that its members
+     * have acquired, and its dead-letter topic.
+     */
     Future<JsonObject> describe(AdminCall ask) {
         String id = ask.name();
         Future<List<DescribedGroup>> groups = describe(ask, List.of(id));
@@ -210,13 +216,13 @@ final class SharePages {
         return json;
     }
 
-    /** Whether the group of a request is a share group. */
+    /** Returns true if the group that the request names is a share group. */
     Future<Boolean> has(AdminCall ask) {
         return describe(ask, List.of(ask.name()))
                 .map(groups -> groups.stream().allMatch(group -> group.errorCode() == Errors.NONE.code()));
     }
 
-    /** Resets the offsets of a group without members. */
+    /** Resets the start offsets of a share group, which must have no members. */
     Future<?> move(AdminCall ask, Map<TopicPartition, Long> offsets) {
         Map<String, AlterShareGroupOffsetsRequestTopic> byTopic = new LinkedHashMap<>();
         offsets.forEach((partition, offset) -> byTopic.computeIfAbsent(
@@ -240,7 +246,7 @@ final class SharePages {
                 });
     }
 
-    /** Deletes the offsets of a group without members in one topic. */
+    /** Deletes a share group's offsets for one topic. The group must have no members. */
     Future<JsonObject> deleteOffsets(AdminCall ask, String topic) {
         DeleteShareGroupOffsetsRequestData request = new DeleteShareGroupOffsetsRequestData()
                 .setGroupId(ask.name())

@@ -167,13 +167,14 @@ final class TopicPages {
                     .put("bytes", sample.bytes(found.key()))
                     .put("directory", found.directory());
         } else if (sample.nodes().containsKey(partition.leader())) {
-            // The partition is empty: the first record creates its log.
+            // The leader has responded without this partition, so it is empty: its log is created only with the first
+            // record.
             json.put("start", 0).put("end", 0).put("bytes", 0);
         }
         return json;
     }
 
-    /** Returns a topic's partitions; none if it was deleted. */
+    /** Returns a topic's partitions, or an empty list if the topic was deleted. */
     List<TopicPartition> partitionsOf(String topic) {
         return metadata.image().topic(topic).stream()
                 .flatMap(found -> found.partitions().stream())

@@ -21,17 +21,20 @@ public final class Traffic {
     private Totals last;
     private long lastMs;
 
-    /** Totals since the start, and the number of open connections. Bytes are those of Kafka clients. */
+    /**
+     * The node's traffic counters since its start, and its current number of connections. The byte counts are those of
+     * Kafka clients.
+     */
     public record Totals(long bytesIn, long bytesOut, long requests, long connections) {}
 
-    /** Rates per second, and the number of open connections. */
+    /** The node's traffic in one interval, as rates per second, and its number of connections at that time. */
     public record Point(long timeMs, double bytesIn, double bytesOut, double requests, long connections) {}
 
     /**
      * Why the node slows producers down.
      *
      * @param cause a label for programs, such as {@code cpu}
-     * @param reason a clause for people
+     * @param reason an explanation for people
      */
     public record Overload(String cause, String reason) {}
 
@@ -60,12 +63,12 @@ public final class Traffic {
         lastMs = nowMs;
     }
 
-    /** Returns empty while the node is below its limit. */
+    /** Returns why the node is slowing producers down, or empty if it is not overloaded. */
     public Optional<Overload> overload() {
         return overload.get();
     }
 
-    /** Oldest first. */
+    /** Returns the recorded traffic points, oldest first. */
     public synchronized List<Point> points() {
         return new ArrayList<>(points);
     }

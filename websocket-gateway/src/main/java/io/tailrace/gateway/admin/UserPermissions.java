@@ -13,7 +13,10 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** The operations that a user may perform, so that a page offers no others. The look-up writes no denials to the audit log. */
+/**
+ * Finds the operations that a user may perform, so that the console offers no others. These checks write no denials to
+ * the audit log.
+ */
 final class UserPermissions {
 
     /** The operations on each resource type, in the order of Kafka's documentation. */
@@ -55,7 +58,7 @@ final class UserPermissions {
         return visitor.access().allows(visitor.principal(), visitor.host(), operation, type, name);
     }
 
-    /** Returns the calling user and the permissions that belong to no topic or group. */
+    /** Returns the calling user's identity and cluster-wide permissions. */
     static Future<JsonObject> visitor(AdminCall ask) {
         Visitor visitor = ask.visitor();
         JsonArray onCluster = on(ResourceType.CLUSTER, Resource.CLUSTER_NAME, visitor);

@@ -5,7 +5,7 @@ import io.tailrace.schemas.SchemaType;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** The key and the value of a record as JSON. Each is null if it has no schema id. */
+/** The key and the value of a record, decoded to JSON with their schemas. Each is null if it has no schema id. */
 public record Decoded(@Nullable Part key, @Nullable Part value) {
 
     /**
@@ -19,7 +19,10 @@ public record Decoded(@Nullable Part key, @Nullable Part value) {
 
         static final String UNAVAILABLE = "this node does not know the schema, and the registry is unavailable";
 
-        /** Whether a later attempt may succeed. */
+        /**
+         * Returns true if decoding has failed only because the registry was unavailable, so that a later attempt may
+         * succeed.
+         */
         public boolean isPending() {
             return UNAVAILABLE.equals(error);
         }
@@ -33,7 +36,7 @@ public record Decoded(@Nullable Part key, @Nullable Part value) {
         return value == null ? null : value.json;
     }
 
-    /** The size of the JSON of both parts, each counted up to a limit. */
+    /** Returns the combined size of the key's and the value's JSON, counting each as at most {@code limit} bytes. */
     public long bytes(int limit) {
         return (long) bytes(keyJson(), limit) + bytes(valueJson(), limit);
     }

@@ -20,20 +20,26 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes records by the schemas whose ids they carry. An instance serves one scan of some batches, on a worker, inside
- * {@link RegistryLag#retrying}.
+ * Decodes records to JSON with the schemas whose ids they carry. An instance is used for one scan of some batches, on a
+ * worker thread. The scan must run inside {@link RegistryLag#retrying}.
  */
 public final class RecordDecoder {
 
     /**
-     * The minimum limit for a record's decoded JSON. The limit grows with the stored size, and is needed because a few
-     * bytes of Avro can encode millions of nulls.
+     * The size limit for a record's decoded JSON is proportional to its stored size, but at least this. A limit is
+     * needed because a few bytes of Avro can encode millions of nulls.
      */
-    private static final int LEAST_JSON_LIMIT = 128 * 1024;
+    private static final int MIN_JSON_LIMIT = 128 * 1024;
 
     private static final int JSON_PER_STORED_BYTE = 100;
 
-    /** @param parsed null if there is a problem */
+    /**
+     * The result of looking up a schema for a client.
+     *
+     * @param isOwn whether the schema is in one of the topic's own subjects
+     * @param isAllowed whether the client may use it
+     * @param parsed the schema, or null if {@code problem} prevents its use
+     */
     private record Resolved(boolean isOwn, boolean isAllowed, @Nullable ParsedSchema parsed, String problem) {}
 
     private final TopicSchemas schemas;
@@ -51,7 +57,9 @@ public final class RecordDecoder {
         this.valueSubject = schemas.subject(false);
     }
 
-    /** Returns false if the record certainly has no schema id. This quick test spares plain records the decoding. */
+    /**
+     * Returns false if the record certainly has no schema id. This cheap check lets plain records skip the decoding.
+     */
     public static boolean mayNameSchema(Record record) {
         return hasId(record.value())
                 || hasId(record.key())
@@ -63,7 +71,7 @@ public final class RecordDecoder {
         return bytes != null && SchemaFrame.id(bytes) != SchemaFrame.NO_ID;
     }
 
-    /** Of several headers with one name, the last counts. */
+    /** Returns the value of the record's last header with this name, or null. */
     private static @Nullable ByteBuffer header(Record record, String name) {
         Header[] headers = record.headers();
         for (int i = headers.length - 1; i >= 0; i--) {
@@ -75,7 +83,10 @@ public final class RecordDecoder {
         return null;
     }
 
-    /** Returns null if neither the key nor the value names a schema, or if the cluster does not use the registry. */
+    /**
+     * Decodes the record's key and value. Returns null if neither has a schema id, or if the cluster does not use the
+     * registry.
+     */
     public @Nullable Decoded decode(Record record) {
         if (!isUsed) {
             return null;
@@ -138,7 +149,7 @@ public final class RecordDecoder {
                     ? SchemaFrame.read(schema.type(), bytes)
                     : SchemaFrame.read(schema.type(), header, bytes);
             int limit = Math.clamp(
-                    (long) JSON_PER_STORED_BYTE * bytes.remaining(), LEAST_JSON_LIMIT, ParsedSchema.MAX_JSON_LENGTH);
+                    (long) JSON_PER_STORED_BYTE * bytes.remaining(), MIN_JSON_LIMIT, ParsedSchema.MAX_JSON_LENGTH);
             String json = known.parsed.toJson(frame.payload(), frame.messageIndex(), limit);
             return new Decoded.Part(schema.id(), schema.type(), ByteBuffer.wrap(json.getBytes(UTF_8)), null);
         } catch (InvalidDataException misfit) {

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** Converts the JSON of new records to the format of the newest schema of a subject. The schema's id precedes the payload. */
 public final class RecordEncoder {
 
-    /** Why records were not encoded. */
+    /** Thrown when records cannot be encoded with their schema. */
     public static final class EncodingException extends RuntimeException {
         private final ErrorCode code;
 
@@ -30,7 +30,7 @@ public final class RecordEncoder {
             this.code = code;
         }
 
-        /** Returns the failure itself, or an internal error for another kind. */
+        /** Returns the failure if it is an {@code EncodingException}, and otherwise wraps it as an internal error. */
         public static EncodingException of(Throwable failure) {
             return failure instanceof EncodingException it
                     ? it
@@ -55,9 +55,11 @@ public final class RecordEncoder {
     }
 
     /**
-     * Encodes on a worker; fails with an {@link EncodingException} if any record does not fit. Call it on an event loop.
+     * Encodes the records on a worker thread, and fails with an {@link EncodingException} if any does not match its
+     * schema. Call it on an event loop.
      *
-     * <p>After a failure the node catches up and tries once more: another node may just have registered the version that fits.
+     * <p>After a failure it refreshes this node's registry and tries once more, because a matching schema version may
+     * just have been registered through another node.
      */
     public Future<List<NewRecord>> encode(List<NewRecord> records) {
         return onWorker(records).recover(misfit -> schemas.lag().catchUp().transform(caughtUp -> {
@@ -92,8 +94,8 @@ public final class RecordEncoder {
     }
 
     /**
-     * Returns true for a schema header that must be removed because its key or value is encoded anew. Readers would
-     * prefer that header to the new schema id.
+     * Returns true if the header carries the schema id of a key or value that is now encoded again. It must be removed,
+     * because readers would prefer it to the new id in the payload.
      */
     private static boolean isReplaced(NewRecord.Header header, NewRecord.Encode how) {
         return (how.keySubject() != null && header.name().equals(SchemaFrame.KEY_HEADER))
@@ -128,7 +130,10 @@ public final class RecordEncoder {
         }
     }
 
-    /** Encodes JSON with a schema. Unquoted text, which is usual for keys, is retried as a JSON string. */
+    /**
+     * Encodes JSON with the schema. If that fails and the text does not look like JSON, as is usual for keys, it is
+     * encoded as a string instead.
+     */
     private static byte[] payload(ParsedSchema schema, String json, List<Integer> index) {
         try {
             return schema.fromJson(json, index);

@@ -20,8 +20,7 @@ import java.util.function.Supplier;
 public final class RegistryLag {
 
     /**
-     * After the registry was refreshed for an unknown schema id in vain, that id causes no further refresh for this
-     * long.
+     * If a schema id is still unknown after a refresh of the registry, it triggers no further refresh for this long.
      */
     private static final long PAUSE_NS = TimeUnit.SECONDS.toNanos(5);
 
@@ -29,12 +28,17 @@ public final class RegistryLag {
      * After this many unknown schema ids in one subject, its records are assumed to be other binary data, and further
      * ids cause no registry refresh for a while.
      */
-    static final int MOST_IDS = 8;
+    static final int MAX_IDS = 8;
 
-    /** @param ids the schema ids and GUIDs that were still unknown after a registry refresh */
+    /**
+     * A registry refresh that did not find the schemas it was looking for.
+     *
+     * @param unavailable whether the refresh itself has failed
+     * @param ids the schema ids and GUIDs that were still unknown afterwards
+     */
     private record Miss(long atNs, boolean unavailable, Set<Object> ids) {
         boolean covers(Object id) {
-            return !isOver() && (unavailable || ids.contains(id) || ids.size() >= MOST_IDS);
+            return !isOver() && (unavailable || ids.contains(id) || ids.size() >= MAX_IDS);
         }
 
         Miss after(Miss earlier) {
@@ -85,12 +89,12 @@ public final class RegistryLag {
     }
 
     /**
-     * Handles an unknown schema id. It throws to have the registry refreshed and the work repeated, unless a recent
-     * refresh did not find this id either.
+     * Handles a schema id that this node does not know. Normally it throws, which makes {@link #retrying} refresh the
+     * registry and repeat the work. It returns only if a recent refresh did not find the id either.
      *
      * @param id a schema id or a GUID
-     * @param isKnown repeats the lookup
-     * @return whether that recent refresh reached the registry
+     * @param isKnown repeats the lookup after the refresh
+     * @return true if the id is certainly unknown; false if the recent refresh could not reach the registry
      */
     boolean confirmUnknown(String subject, Object id, BooleanSupplier isKnown) {
         Miss last = misses.get(subject);

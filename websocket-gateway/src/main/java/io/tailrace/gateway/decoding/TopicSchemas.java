@@ -34,14 +34,15 @@ public final class TopicSchemas {
         this.seesTopic = seesTopic;
     }
 
-    /** Returns the schemas for a single request, by the client's own permissions. */
+    /** Returns the schemas that a client may use in a single request, according to its own permissions. */
     public static TopicSchemas of(RegistryLag lag, TopicImage topic, Visitor visitor) {
         return new TopicSchemas(lag, topic, visitor::sees);
     }
 
     /**
-     * Returns the schemas for a subscription. So that subscribers can share reads, there are only two levels:
-     * administrators may use all schemas, and others those of the topic's own subjects.
+     * Returns the schemas that a client may use in a subscription. There are only two levels of access, so that
+     * subscribers can share the decoding: administrators may use all schemas, and others only those of the topic's own
+     * subjects.
      */
     public static TopicSchemas shared(RegistryLag lag, TopicImage topic, Visitor visitor) {
         return new TopicSchemas(lag, topic, visitor.administers() ? ALL : NONE);
@@ -51,7 +52,7 @@ public final class TopicSchemas {
         return lag;
     }
 
-    /** The subject that is named after the topic. */
+    /** Returns the topic's default subject for keys or for values, such as {@code orders-value}. */
     String subject(boolean ofKeys) {
         return topic + (ofKeys ? "-key" : "-value");
     }

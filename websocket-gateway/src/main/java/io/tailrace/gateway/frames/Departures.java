@@ -17,27 +17,33 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the output of one event loop's WebSockets after the loop's queued tasks. Each socket gets one direct write from
- * a shared buffer. Only the bytes that a socket does not accept at once are kept, in its channel.
+ * Batches the output of one event loop's WebSockets, and sends it after the loop's queued tasks have run. Each socket
+ * gets one write call from a shared buffer. Only the bytes that a socket does not accept at once are copied into its
+ * Netty channel.
  */
 public final class Departures implements Runnable {
 
-    /** The size of the shared buffer, and so of one write. */
+    /** The size of the buffer that all sockets share, which is also the maximum size of one write. */
     static final int ROOM = 64 * 1024;
 
-    /** The number of sockets that one task writes to. That takes about a millisecond, after which other tasks run. */
+    /**
+     * The maximum number of sockets that one task writes to. That takes about a millisecond, after which other tasks of
+     * the event loop can run.
+     */
     private static final int AT_ONCE = 128;
 
     private final Executor later;
 
     /**
-     * The pending output of each socket, in a ring whose length is a power of two. A socket keeps only its index,
-     * called a ticket, because thousands of references from old objects to young ones would dominate garbage
+     * The pending output of each socket, in a ring buffer whose length is a power of two. A socket refers to its entry
+     * by index, because thousands of references from long-lived sockets to short-lived entries would slow down garbage
      * collection.
      */
     private @Nullable Departure[] waiting = new Departure[AT_ONCE];
 
-    /** The ring positions of the next output to send, and of the next one to add. */
+    /**
+     * The ring buffer's head: the index of the next output to send. {@code end} is the index of the next one to add.
+     */
     private int first;
 
     private int end;
@@ -45,7 +51,7 @@ public final class Departures implements Runnable {
     private final ByteBuf room = Unpooled.wrappedBuffer(memory);
     private boolean due;
 
-    /** @param later runs a task on the event loop, after the queued ones */
+    /** @param later runs a task on the event loop, after the tasks that are already queued */
     public Departures(Executor later) {
         this.later = later;
     }
@@ -99,8 +105,8 @@ public final class Departures implements Runnable {
     }
 
     /**
-     * Returns the descriptor for direct writes, or null if bytes must pass the channel's handlers, as with TLS. Call it once per socket, as it
-     * searches the pipeline.
+     * Returns the socket's file descriptor, for writes that bypass Netty. Returns null if the bytes must pass through
+     * the pipeline, as with TLS. Cache the result, because this searches the pipeline.
      */
     static @Nullable FileDescriptor directTo(ChannelHandlerContext socket) {
         return socket.channel() instanceof UnixChannel plain
@@ -110,9 +116,9 @@ public final class Departures implements Runnable {
     }
 
     /**
-     * Sends the contents of the shared buffer. A socket that fails is closed.
+     * Writes the contents of the shared buffer to a socket, and closes the socket if that fails.
      *
-     * @param direct the result of {@link #directTo}
+     * @param direct the socket's file descriptor from {@link #directTo}, or null
      */
     void send(ChannelHandlerContext socket, @Nullable FileDescriptor direct) {
         if (direct != null && isFree(socket)) {
@@ -129,7 +135,7 @@ public final class Departures implements Runnable {
         }
     }
 
-    /** Whether the channel has no pending bytes that must go first. */
+    /** Returns true if Netty has no unsent bytes for this socket, which a direct write would overtake. */
     private static boolean isFree(ChannelHandlerContext socket) {
         ChannelOutboundBuffer queue = socket.channel().unsafe().outboundBuffer();
         return queue != null && queue.totalPendingWriteBytes() == 0;

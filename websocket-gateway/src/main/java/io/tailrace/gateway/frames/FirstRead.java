@@ -7,8 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Holds the first bytes of a WebSocket, which have its token and its subscriptions, until their turn in the {@link SetupQueue}. It then
- * leaves the pipeline. To the handlers behind it, the bytes merely arrive later.
+ * A Netty handler that holds back the first bytes from a new WebSocket until the {@link SetupQueue} admits them,
+ * because checking the token and opening the subscriptions in them is expensive. It then removes itself from the
+ * pipeline. To the handlers after it, the bytes merely arrive later.
  */
 final class FirstRead extends ChannelInboundHandlerAdapter {
 
@@ -39,7 +40,8 @@ final class FirstRead extends ChannelInboundHandlerAdapter {
     private void leave(ChannelHandlerContext ctx) {
         if (!ctx.isRemoved()) {
             ctx.pipeline().remove(this);
-            ctx.channel().config().setAutoRead(true); // first, as a frame may pause the socket
+            // Resume reading before passing the held bytes on, because handling them may pause the socket again.
+            ctx.channel().config().setAutoRead(true);
             held.forEach(ctx::fireChannelRead);
             ctx.fireChannelReadComplete();
         }

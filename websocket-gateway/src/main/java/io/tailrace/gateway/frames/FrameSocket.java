@@ -55,7 +55,7 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
 
     private static final int CLOSE = 0x88;
     private static final int PONG = 0x8A;
-    private static final int LONGEST_CONTROL = 125;
+    private static final int MAX_CONTROL_BYTES = 125;
 
     /** The reserved bit that marks a compressed message (RFC 7692). */
     private static final int PACKED = WebSocketExtension.RSV1;
@@ -68,11 +68,11 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
 
     private final ContextInternal context;
     private final ChannelHandlerContext channel;
-    private final int mostBytes;
+    private final int maxBytes;
     private final @Nullable Inflate inflate;
     private Listener listener = Listener.NOBODY;
 
-    /** The fragments of an incomplete message; otherwise null. */
+    /** The fragments received so far of an incomplete message, or null if no message is incomplete. */
     private byte @Nullable [] begun;
 
     private boolean begunIsText;
@@ -93,20 +93,20 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
         /** The client has sent a close frame. Called before {@link #onClosing}. @param status of the frame, or -1 */
         default void onGoodbye(int status) {}
 
-        /** Called before the socket closes. It is the last chance to send a message. */
+        /** Called just before the socket sends its close frame. This is the last chance to send a message. */
         default void onClosing() {}
 
-        /** A full socket accepts bytes again. */
+        /** Called when a socket whose write buffer was full becomes writable again. */
         default void onWritable() {}
 
         /** Called when the socket has closed. No callback follows. */
         default void onClosed() {}
     }
 
-    private FrameSocket(ContextInternal context, ServerWebSocket socket, int mostBytes, @Nullable Inflate inflate) {
+    private FrameSocket(ContextInternal context, ServerWebSocket socket, int maxBytes, @Nullable Inflate inflate) {
         this.context = context;
         this.inflate = inflate;
-        this.mostBytes = mostBytes;
+        this.maxBytes = maxBytes;
         ChannelHandlerContext replaced = ((WebSocketInternal) socket).channelHandlerContext();
         replaced.pipeline().replace(replaced.name(), "socket", this);
         this.channel = replaced.pipeline().context(this);
@@ -119,12 +119,15 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Replaces Vert.x's frame decoder, which rejects extensions. */
+    /**
+     * Replaces Vert.x's frame decoder with one that accepts compressed frames. Vert.x's own rejects the reserved bit
+     * that marks them.
+     */
     private void letThroughPacked(ChannelPipeline pipeline) {
         ChannelHandlerContext strict = pipeline.context(WebSocket13FrameDecoder.class);
         WebSocketDecoderConfig config = WebSocketDecoderConfig.newBuilder()
                 .allowExtensions(true)
-                .maxFramePayloadLength(mostBytes)
+                .maxFramePayloadLength(maxBytes)
                 .closeOnProtocolViolation(false)
                 .build();
         pipeline.replace(strict.name(), strict.name(), new WebSocket13FrameDecoder(config));
@@ -133,19 +136,22 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
     /**
      * Takes exclusive ownership of a socket. Call it before anything is read from the socket.
      *
-     * @param mostBytes the maximum size of a message
+     * @param maxBytes the maximum size of a message
      * @param inflate null unless both sides have agreed on compression
      */
     public static FrameSocket takeOver(
-            ServerWebSocket socket, ContextInternal context, int mostBytes, @Nullable Inflate inflate) {
-        return new FrameSocket(context, socket, mostBytes, inflate);
+            ServerWebSocket socket, ContextInternal context, int maxBytes, @Nullable Inflate inflate) {
+        return new FrameSocket(context, socket, maxBytes, inflate);
     }
 
-    /** Lets the first bytes from the client wait for their turn in a queue. */
+    /**
+     * Delays handling the client's first bytes until the queue admits them, which limits the setup work per poll of the
+     * event loop.
+     */
     public void readFirstIn(SetupQueue queue) {
         ChannelPipeline pipeline = channel.pipeline();
         ChannelHandlerContext decoder = pipeline.context(WebSocket13FrameDecoder.class);
-        if (decoder != null) { // drafts of the protocol have other decoders
+        if (decoder != null) { // null for pre-standard versions of the WebSocket protocol, which use other decoders
             pipeline.addBefore(decoder.name(), "firstRead", new FirstRead(queue));
         }
     }
@@ -214,7 +220,7 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
         } else if (frame instanceof CloseWebSocketFrame close) {
             onClose(close);
         } else if (closing) {
-            return; // the peer sent it before it received the close frame
+            return; // ignore frames that the peer sent before it received our close frame
         } else if (frame instanceof PongWebSocketFrame) {
             listener.onPong(frame.content());
         } else if (frame instanceof PingWebSocketFrame) {
@@ -232,7 +238,7 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
 
     /** Encodes a control frame. These are short, and a server does not mask them (RFC 6455, section 5.5). */
     private ByteBuf control(int kind, ByteBuf content) {
-        int length = Math.min(LONGEST_CONTROL, content.readableBytes());
+        int length = Math.min(MAX_CONTROL_BYTES, content.readableBytes());
         return channel.alloc()
                 .directBuffer(2 + length)
                 .writeByte(kind)
@@ -240,22 +246,27 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
                 .writeBytes(content, content.readerIndex(), length);
     }
 
-    /** Answers a ping, unless the client has stopped reading. */
+    /**
+     * Answers a ping with a pong. It skips that if the write buffer is full, because the client has stopped reading.
+     */
     private void pong(ByteBuf content) {
         if (channel.channel().isWritable()) {
             ChannelFuture unused = channel.writeAndFlush(control(PONG, content), channel.voidPromise());
         }
     }
 
-    /** Handles a message or a fragment. The decoder has checked that fragments belong to one message. */
+    /**
+     * Handles a data frame, which is a whole message or a fragment. Netty's decoder has already checked that fragments
+     * come in a valid order.
+     */
     private void onPart(WebSocketFrame frame) {
         boolean text = frame instanceof TextWebSocketFrame || begunIsText && !(frame instanceof BinaryWebSocketFrame);
         ByteBuf content = frame.content();
         byte[] before = begun;
         boolean packed = before == null ? frame.rsv() == PACKED : begunIsPacked;
         int length = content.readableBytes() + (before == null ? 0 : before.length);
-        if (length > mostBytes) {
-            close(TOO_BIG, "a message has at most " + mostBytes + " bytes");
+        if (length > maxBytes) {
+            close(TOO_BIG, "a message has at most " + maxBytes + " bytes");
         } else if (before == null && frame.isFinalFragment() && text && !packed) {
             onText(content.nioBuffer());
         } else {
@@ -273,7 +284,7 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
         byte[] bytes = message;
         if (packed && inflate != null) {
             try {
-                bytes = inflate.unpacked(message, mostBytes);
+                bytes = inflate.unpacked(message, maxBytes);
             } catch (Inflate.BrokenException broken) {
                 close(broken.isTooLong() ? TOO_BIG : BAD_DATA, String.valueOf(broken.getMessage()));
                 return;
@@ -286,7 +297,10 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Rejects invalid UTF-8, which decoding would corrupt (RFC 6455, section 8.1). */
+    /**
+     * Passes a text message to the listener. Invalid UTF-8 closes the socket instead, because decoding would silently
+     * corrupt it (RFC 6455, section 8.1).
+     */
     private void onText(ByteBuffer bytes) {
         if (Utf8.isValid(bytes)) {
             listener.onText(StandardCharsets.UTF_8.decode(bytes).toString());
@@ -321,7 +335,8 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext same) {
         if (same.channel().isWritable()) {
-            // Notify in a later task, because Netty calls this during a flush that would miss bytes written now.
+            // Notify the listener in a later task. Netty calls this method in the middle of a flush, which would not
+            // include bytes that are written now.
             context.runOnContext(later -> listener.onWritable());
         }
     }
@@ -334,7 +349,7 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
         context.dispatch(ended -> receiver.onClosed());
     }
 
-    /** Handles the node's shutdown, which does not wait long for clients. */
+    /** Closes the socket when the node shuts down, and waits only briefly for the client's close frame. */
     @Override
     public void userEventTriggered(ChannelHandlerContext same, Object event) {
         ReferenceCountUtil.release(event);
@@ -344,7 +359,10 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** After an invalid frame the decoder discards all input. As Vert.x configures it, it sends no close frame, so this method does. */
+    /**
+     * Closes the socket after an error. For an invalid frame it sends a close frame with the reason, because the
+     * decoder is configured not to, and discards all further input.
+     */
     @Override
     public void exceptionCaught(ChannelHandlerContext same, Throwable failure) {
         if (failure instanceof CorruptedWebSocketFrameException bad) {

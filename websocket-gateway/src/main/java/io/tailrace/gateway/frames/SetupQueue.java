@@ -15,14 +15,20 @@ public final class SetupQueue {
 
     static final int MAX_STEPS_PER_POLL = 8;
 
-    /** Further handshakes must be rejected. Open sockets are bounded by the limit on connections. */
+    /**
+     * The maximum number of queued handshakes; the caller must reject further ones. The queue of first reads needs no
+     * limit, because the connection limit bounds it.
+     */
     static final int MAX_WAITING_HANDSHAKES = 10_000;
 
     private final Executor afterPoll;
     private final Queue<Runnable> handshakes = new ArrayDeque<>();
     private final Queue<Runnable> firstReads = new ArrayDeque<>();
 
-    /** The steps since the last poll. While there are any, {@link #resume} is scheduled. */
+    /**
+     * The number of setup steps that have run since the event loop last polled its sockets. While it is above 0, a call
+     * of {@link #resume} is scheduled.
+     */
     private int steps;
 
     /** @param afterPoll runs a task on the event loop, after it has polled its sockets */
@@ -30,7 +36,7 @@ public final class SetupQueue {
         this.afterPoll = afterPoll;
     }
 
-    /** Returns true if a step would have to wait. */
+    /** Returns true if the limit of setup steps for this poll is reached, so that a further one would be queued. */
     public boolean isBusy() {
         return steps >= MAX_STEPS_PER_POLL;
     }
@@ -39,13 +45,16 @@ public final class SetupQueue {
         return handshakes.size() >= MAX_WAITING_HANDSHAKES;
     }
 
-    /** Runs a handshake, at once unless the queue {@link #isBusy}. */
+    /** Runs a WebSocket handshake now, or queues it if the limit for this poll is reached. */
     public void handshake(Runnable step) {
         handshakes.add(step);
         drain();
     }
 
-    /** Handles the first bytes of an open socket. These go before handshakes, so that a client's time for its hello does not run out. */
+    /**
+     * Runs or queues the handling of an open socket's first bytes. These take priority over handshakes, so that a
+     * client that is already connected does not miss the deadline for its hello frame.
+     */
     void firstRead(Runnable step) {
         firstReads.add(step);
         drain();

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the frames of one WebSocket (RFC 6455, section 5.2). It bypasses Vert.x, which would need a promise, a frame
- * object and a flush per frame. {@link Departures} sends all frames of an event loop turn in one write. All frames
- * except the closing one take this path, so they keep their order.
+ * object and a flush per frame. {@link Departures} combines the frames that one task of the event loop produces into
+ * one write. All frames except the closing one take this path, so they keep their order.
  *
  * <p>A server does not mask frames, so records are copied unchanged from shared bytes. A message larger than the
  * socket's queue limit is sent in fragments, each copied when the socket can accept it. So a large record for a
@@ -51,24 +51,24 @@ public final class SocketWriter {
     private static final int SHORT_LENGTH = 125;
     private static final int TWO_BYTES = 126;
     private static final int EIGHT_BYTES = 127;
-    private static final int LONGEST_HEADER = 10;
+    private static final int MAX_HEADER_BYTES = 10;
 
-    private static final int MOST_WAITING = 256 * 1024;
-    private static final WriteBufferWaterMark QUEUE = new WriteBufferWaterMark(64 * 1024, MOST_WAITING);
+    private static final int MAX_WAITING = 256 * 1024;
+    private static final WriteBufferWaterMark QUEUE = new WriteBufferWaterMark(64 * 1024, MAX_WAITING);
 
     /** The longest message that is sent unfragmented. */
-    static final int WHOLE = MOST_WAITING;
+    static final int WHOLE = MAX_WAITING;
 
     private static final int FRAGMENT = 64 * 1024;
 
-    /** The longest message that is combined with others in one write. */
+    /** The maximum size of a message that is batched with others into one write. Larger ones are written separately. */
     private static final int GATHERED = 16 * 1024;
 
     private static final byte[] NOTHING = {};
 
     /**
-     * The first bytes of a data message are precomputed for the subscription ids below this number. Clients number
-     * their subscriptions from 0 or 1, and most have few.
+     * The header of a data message is precomputed for subscription ids below this number. That covers most clients,
+     * which number their few subscriptions from 0 or 1.
      */
     private static final int SHARED_HEADS = 16;
 
@@ -89,16 +89,18 @@ public final class SocketWriter {
 
     private int ticket;
 
-    /** Whether the channel needs a flush at the end of the turn. */
+    /** Whether frames were written to the Netty channel that still need a flush. */
     private boolean written;
 
     /** The unsent part of a fragmented message. */
     private @Nullable ByteBuf rest;
 
-    /** The messages that wait behind a fragmented one; null while there are none. */
+    /**
+     * The messages that must wait until the fragmented message in progress is completely sent; null if there are none.
+     */
     private @Nullable Deque<Message> behind;
 
-    /** The messages of one socket in one turn, in order. */
+    /** The small messages that one socket has queued for its next combined write, in order. */
     static final class Departure {
         private final SocketWriter writer;
         private @Nullable Message first;
@@ -111,7 +113,7 @@ public final class SocketWriter {
             this.writer = writer;
         }
 
-        /** Sends the messages at the end of the turn. */
+        /** Writes the queued messages to the socket. */
         void run() {
             writer.depart(this);
         }
@@ -124,7 +126,7 @@ public final class SocketWriter {
                 before.next = message;
             }
             last = message;
-            bytes += LONGEST_HEADER + length;
+            bytes += MAX_HEADER_BYTES + length;
         }
 
         private @Nullable Message takeAll() {
@@ -141,7 +143,7 @@ public final class SocketWriter {
         private final byte[] head;
         private final ByteBuf body;
 
-        /** The next message of the same turn. */
+        /** The next message in the socket's queue, or null. */
         private @Nullable Message next;
 
         Message(int kind, byte[] head, ByteBuf body) {
@@ -156,7 +158,7 @@ public final class SocketWriter {
     }
 
     /**
-     * @param departures the sender of the socket's event loop
+     * @param departures batches the writes of all sockets on this event loop
      * @param binary whether frames that have a binary form, such as records, use it
      * @param onDrained runs when a full socket accepts bytes again
      */
@@ -170,7 +172,10 @@ public final class SocketWriter {
         channel.channel().config().setWriteBufferWaterMark(QUEUE);
     }
 
-    /** Whether further messages would queue up. {@code onDrained} runs when that ends. */
+    /**
+     * Returns true if the socket cannot take further messages without queueing them. {@code onDrained} runs when it can
+     * again.
+     */
     public boolean isFull() {
         return rest != null || !channel.channel().isWritable();
     }
@@ -185,13 +190,16 @@ public final class SocketWriter {
         }
     }
 
-    /** Returns the start of a subscription's data message. Callers must not change it, as subscriptions with the same id share it. */
+    /**
+     * Returns the first bytes of a data message for this subscription id. Callers must not modify the array, because it
+     * is shared between sockets.
+     */
     public byte[] dataHead(long id) {
         byte[][] first = binary ? BINARY_HEADS : JSON_HEADS;
         return id >= 0 && id < first.length ? first[(int) id] : dataHead(binary, id);
     }
 
-    /** Like {@link #dataHead}, as the start of a compressed message for {@link #sendPacked}. */
+    /** Like {@link #dataHead}, but encoded as the first block of a DEFLATE stream, for {@link #sendPacked}. */
     public byte[] packedDataHead(long id) {
         byte[][] first = binary ? PACKED_BINARY_HEADS : PACKED_JSON_HEADS;
         return id >= 0 && id < first.length ? first[(int) id] : Deflate.stored(dataHead(binary, id));
@@ -215,12 +223,18 @@ public final class SocketWriter {
                 : ("{\"type\":\"data\",\"id\":" + id + ",").getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Returns this socket's encoding and compression, combined with a filter. */
+    /**
+     * Returns the {@link View} for a subscription on this socket: the given filter, with the socket's encoding and
+     * compression.
+     */
     public View view(Filter filter) {
         return new View(binary ? Encoding.BINARY_FRAME : Encoding.JSON_FRAME, filter, socket.takesPacked());
     }
 
-    /** Sends records as one message of two parts. The second part is shared with other sockets. */
+    /**
+     * Sends records as one message that consists of {@code head} followed by {@code body}. The body is shared with
+     * other sockets.
+     */
     public void send(byte[] head, Buffer body) {
         send(new Message(binary ? BINARY : TEXT, head, ((BufferInternal) body).getByteBuf()));
     }
@@ -253,10 +267,10 @@ public final class SocketWriter {
         }
     }
 
-    /** Queues a message until the end of the turn, without copying its shared bytes. */
+    /** Queues a small message for the socket's next combined write, without copying its shared body. */
     private void gather(Message message, int length) {
         Departure mine = departure();
-        if (mine.bytes + LONGEST_HEADER + length > Departures.ROOM) {
+        if (mine.bytes + MAX_HEADER_BYTES + length > Departures.ROOM) {
             leave(mine);
         }
         mine.add(message, length);
@@ -278,7 +292,7 @@ public final class SocketWriter {
         flush();
     }
 
-    /** Sends the queued messages at once, as the socket is about to close. */
+    /** Sends the queued messages now instead of in the next combined write, because the socket is about to close. */
     public void hurry() {
         leave();
         flush();
@@ -323,7 +337,7 @@ public final class SocketWriter {
         rest = from;
     }
 
-    /** The socket takes bytes again. */
+    /** Resumes sending when the socket has become writable again. */
     public void onWritable() {
         sendRest();
         while (rest == null && behind != null) {
@@ -341,13 +355,16 @@ public final class SocketWriter {
         gather(new Message(PING, NOTHING, Unpooled.EMPTY_BUFFER), 0);
     }
 
-    /** Sends a ping after all earlier messages. The pong returns this number. */
+    /**
+     * Sends a ping after all earlier messages. The client's pong echoes the number, and so confirms that it has
+     * received them.
+     */
     public void ping(long number) {
         send(new Message(PING, ByteBuffer.allocate(Long.BYTES).putLong(number).array(), Unpooled.EMPTY_BUFFER));
     }
 
     private ByteBuf begin(int kind, int length) {
-        return header(channel.alloc().directBuffer(LONGEST_HEADER + length), kind, length);
+        return header(channel.alloc().directBuffer(MAX_HEADER_BYTES + length), kind, length);
     }
 
     private static ByteBuf header(ByteBuf out, int kind, int length) {
@@ -362,7 +379,10 @@ public final class SocketWriter {
         return out;
     }
 
-    /** Writes a frame after the queued messages. A socket that fails closes, and its close handler cleans up. */
+    /**
+     * Writes a frame to the channel, after any queued small messages. Errors need no handling here: the socket closes,
+     * and its close handler cleans up.
+     */
     private void write(ByteBuf frame) {
         leave();
         if (socket.isClosed()) {

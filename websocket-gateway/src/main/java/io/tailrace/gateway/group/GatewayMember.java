@@ -14,21 +14,30 @@ import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs a {@link MemberMachine} and performs its effects. */
+/**
+ * A browser's membership in a consumer group. It feeds events to a {@link MemberMachine}, and carries out the requests
+ * and timers that this asks for.
+ */
 public final class GatewayMember {
 
     private static final Logger LOG = LoggerFactory.getLogger(GatewayMember.class);
 
-    /** How long a client has to release partitions. It is well below the coordinator's rebalance timeout. */
+    /**
+     * How long a client has to commit and release revoked partitions. It is well below the coordinator's rebalance
+     * timeout.
+     */
     public static final long RELEASE_MS = 5_000;
 
-    /** The rebalance timeout sent to the coordinator: {@link #RELEASE_MS} plus time for a pause of the page or a node. */
+    /**
+     * The rebalance timeout that is sent to the coordinator. It is {@link #RELEASE_MS} plus a margin for pauses of the
+     * browser or a node.
+     */
     public static final int REBALANCE_TIMEOUT_MS = 45_000;
 
     private static final long RETRY_MS = 100;
-    private static final long LONGEST_RETRY_MS = 5_000;
+    private static final long MAX_RETRY_MS = 5_000;
 
-    /** Attempts for an offset commit or fetch while the coordinator moves. */
+    /** The maximum number of attempts for an offset commit or fetch, which can fail while the coordinator moves. */
     private static final int ATTEMPTS = 20;
 
     private final Vertx vertx;
@@ -40,23 +49,26 @@ public final class GatewayMember {
     private boolean closed;
     private long beatTimer = -1;
 
-    /** Receives changes of the membership. */
+    /** Is notified when the member joins, gains or loses partitions, or fails. */
     public interface Listener {
 
-        /** The member has joined. It is called once, before anything else. */
+        /** Called once when the member has joined the group, before any partition is assigned. */
         void opened();
 
-        /** Read these partitions from their committed offsets, or from the subscriber's start if they have none. */
+        /**
+         * Called when partitions are assigned. The listener must read them from their committed offsets, or from the
+         * subscription's start position if they have none.
+         */
         void read(Set<Integer> partitions, Map<Integer, Position> committed);
 
         /**
-         * Stop reading these partitions.
+         * Called when partitions are revoked. The listener must stop reading them.
          *
          * @param withinMs the time in which the client must release them; 0 if they are already lost
          */
         void revoke(Set<Integer> partitions, long withinMs);
 
-        /** The membership has failed permanently. */
+        /** Called when the membership has failed permanently. */
         void failed(Errors error);
     }
 
@@ -70,7 +82,7 @@ public final class GatewayMember {
         on(new MemberEvent.Started());
     }
 
-    /** The client has released these partitions. */
+    /** Reports that the client has finished with these revoked partitions, so that they can be reassigned. */
     public void release(Set<Integer> partitions) {
         on(new MemberEvent.Released(partitions));
     }
@@ -86,7 +98,9 @@ public final class GatewayMember {
         return machine.owns(partition);
     }
 
-    /** Durable when it completes; fails with an {@code ApiException}. */
+    /**
+     * Commits offsets for the group. The future completes when they are durable, or fails with an {@code ApiException}.
+     */
     public Future<Void> commit(Map<Integer, Position> offsets) {
         return patiently(() -> coordinator.commit(machine.epoch(), offsets), ATTEMPTS);
     }
@@ -106,7 +120,7 @@ public final class GatewayMember {
         switch (effect) {
             case MemberEffect.Find it -> coordinator.find().onSuccess(this::on);
             case MemberEffect.FindLater it -> {
-                long mostMs = Math.min(LONGEST_RETRY_MS, RETRY_MS << Math.min(10, it.attempt()));
+                long mostMs = Math.min(MAX_RETRY_MS, RETRY_MS << Math.min(10, it.attempt()));
                 vertx.setTimer(
                         ThreadLocalRandom.current().nextLong(RETRY_MS, mostMs), due -> on(new MemberEvent.FindDue()));
             }
@@ -133,7 +147,7 @@ public final class GatewayMember {
     private void read(Set<Integer> partitions) {
         patiently(() -> coordinator.committed(machine.epoch(), partitions), ATTEMPTS)
                 .onSuccess(committed -> {
-                    // Partitions that were revoked in the meantime belong to other members.
+                    // Skip the partitions that were revoked while their offsets were being fetched.
                     Set<Integer> still = new java.util.TreeSet<>(partitions);
                     still.removeIf(partition -> !machine.reads(partition));
                     if (!closed && !still.isEmpty()) {
@@ -149,7 +163,10 @@ public final class GatewayMember {
                 });
     }
 
-    /** Retries a request. The coordinator rejects it briefly while it moves, or until the member has received its newest epoch. */
+    /**
+     * Sends a request to the coordinator, and retries it after temporary errors. These occur while the coordinator
+     * moves, or until this member has learned its new epoch.
+     */
     private <T> Future<T> patiently(java.util.function.Supplier<Future<T>> ask, int attempts) {
         return ask.get().recover(failure -> {
             Errors error = Errors.forException(failure);

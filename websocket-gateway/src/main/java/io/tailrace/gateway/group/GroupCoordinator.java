@@ -29,7 +29,7 @@ public final class GroupCoordinator {
     private static final int FIND_VERSION = 4;
     private static final int HEARTBEAT_VERSION = 1;
 
-    /** The last API version that identifies topics by name. */
+    /** The version of OffsetFetch and OffsetCommit to use. It is the last one that identifies topics by name. */
     private static final int OFFSETS_VERSION = 9;
 
     private static final int LEAVING = -1;

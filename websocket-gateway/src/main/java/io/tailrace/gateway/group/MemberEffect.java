@@ -5,14 +5,15 @@ import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** The effects of a {@link MemberMachine}, to be performed in order. */
+/** The actions that a {@link MemberMachine} asks its caller to perform, in order. */
 public sealed interface MemberEffect {
 
     /** Find the group's coordinator; answered by {@link MemberEvent.Found} or {@link MemberEvent.Refused}. */
     record Find() implements MemberEffect {}
 
     /**
-     * Send {@link MemberEvent.FindDue} after a back-off.
+     * Wait for a back-off, and then pass {@link MemberEvent.FindDue} to the machine, so that it looks up the
+     * coordinator again.
      *
      * @param attempt the number of consecutive failures, from 1
      */
@@ -26,10 +27,13 @@ public sealed interface MemberEffect {
      */
     record Beat(int epoch, @Nullable Set<Integer> owned) implements MemberEffect {}
 
-    /** Send {@link MemberEvent.BeatDue} after this time, unless another heartbeat is asked for before. */
+    /**
+     * Pass {@link MemberEvent.BeatDue} to the machine after this delay. The timer is cancelled if the machine asks for
+     * a heartbeat earlier.
+     */
     record BeatLater(long delayMs) implements MemberEffect {}
 
-    /** The member has joined. It comes once. */
+    /** Notify the client that the member has joined the group. This happens only once. */
     record Opened() implements MemberEffect {}
 
     /** Read these partitions from their committed offsets. */

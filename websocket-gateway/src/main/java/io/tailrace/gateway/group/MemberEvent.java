@@ -21,19 +21,19 @@ public sealed interface MemberEvent {
      */
     record Beaten(int epoch, long intervalMs, @Nullable Set<Integer> assigned) implements MemberEvent {}
 
-    /** The coordinator was not found, or refused a heartbeat. */
+    /** The coordinator lookup has failed, or the coordinator has rejected a heartbeat. */
     record Refused(Errors error) implements MemberEvent {}
 
-    /** The time asked for by {@link MemberEffect.BeatLater} is over. */
+    /** The timer of {@link MemberEffect.BeatLater} has fired: the next heartbeat is due. */
     record BeatDue() implements MemberEvent {}
 
-    /** The time asked for by {@link MemberEffect.FindLater} is over. */
+    /** The timer of {@link MemberEffect.FindLater} has fired: the next coordinator lookup is due. */
     record FindDue() implements MemberEvent {}
 
     /** The client has released revoked partitions. */
     record Released(Set<Integer> partitions) implements MemberEvent {}
 
-    /** The time for releasing these partitions has expired. */
+    /** The client's time for releasing these revoked partitions has expired. */
     record ReleaseDue(Set<Integer> partitions) implements MemberEvent {}
 
     /** The client has unsubscribed or disconnected. */

@@ -61,7 +61,7 @@ public final class MemberMachine implements Machine<MemberEvent, MemberEffect> {
         return owned.contains(partition);
     }
 
-    /** Whether a partition is to be read. */
+    /** Returns true if the member should read the partition: it is assigned, and is not being revoked. */
     public boolean reads(int partition) {
         return owned.contains(partition) && !revoking.contains(partition);
     }
@@ -134,7 +134,10 @@ public final class MemberMachine implements Machine<MemberEvent, MemberEffect> {
         }
     }
 
-    /** Returns true if the member must report its partitions to the coordinator at once. */
+    /**
+     * Starts reading newly assigned partitions, and revokes those that are no longer assigned. Returns true if the
+     * member must report its partitions to the coordinator at once.
+     */
     private boolean reconcile() {
         Set<Integer> leaving = new TreeSet<>(owned);
         leaving.removeAll(target);
@@ -179,7 +182,8 @@ public final class MemberMachine implements Machine<MemberEvent, MemberEffect> {
                 beat(true);
             }
             default -> {
-                // Local failures such as BusException arrive as UNKNOWN_SERVER_ERROR, and may be temporary.
+                // Retry after UNKNOWN_SERVER_ERROR too: temporary local failures, such as a BusException, arrive with
+                // that code.
                 if (error.exception() instanceof RetriableException || error == Errors.UNKNOWN_SERVER_ERROR) {
                     phase = Phase.FINDING;
                     effects.add(new MemberEffect.FindLater(++failures));

@@ -14,7 +14,10 @@ public final class Answers {
 
     private Answers() {}
 
-    /** A read-only route. It accepts GET, and HEAD, which gets a response without a body (RFC 9110, section 9.1). */
+    /**
+     * Adds a read-only route, which accepts GET and HEAD. HEAD gets the same response without a body (RFC 9110, section
+     * 9.1).
+     */
     public static Route get(Router router, String path) {
         return router.route(path).method(HttpMethod.GET).method(HttpMethod.HEAD);
     }

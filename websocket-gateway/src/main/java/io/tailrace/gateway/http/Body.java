@@ -26,8 +26,11 @@ public final class Body {
 
     private Body() {}
 
-    /** Reads the bodies of a route, and requires JSON: pages of other origins can send other types without a preflight request. */
-    public static void mount(Router router, HttpMethod method, String path, int mostBytes) {
+    /**
+     * Adds handlers to a route that read the request body and require the content type JSON. That protects against
+     * cross-site requests: a page of another origin can send other types without a CORS preflight.
+     */
+    public static void mount(Router router, HttpMethod method, String path, int maxBytes) {
         router.route(method, path).handler(ctx -> {
             String type = ctx.request().getHeader("content-type");
             boolean empty = type == null && "0".equals(ctx.request().headers().get("content-length"))
@@ -41,10 +44,13 @@ public final class Body {
                         ctx.response(), 415, Answers.error(ErrorCode.UNSUPPORTED, "the content type must be " + JSON));
             }
         });
-        router.route(method, path).handler(BodyHandler.create(false).setBodyLimit(mostBytes));
+        router.route(method, path).handler(BodyHandler.create(false).setBodyLimit(maxBytes));
     }
 
-    /** The text of the body, in the character set that the request names, or else UTF-8; empty if there is none. */
+    /**
+     * Returns the request body as text, decoded with the charset that the request names, or else as UTF-8. Returns an
+     * empty string if there is no body.
+     */
     public static String text(RoutingContext ctx) {
         Buffer bytes = ctx.body().buffer();
         if (bytes == null || bytes.length() == 0) {

@@ -11,30 +11,36 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the heap that this process uses for HTTP requests with a size that depends on stored or sent data. A request reserves memory before
- * its work begins, and releases it when the client has the response. If no memory is free, it waits for some seconds and then gets a retriable
- * error. A request larger than the whole budget waits until it is the only one. Thread-safe.
+ * Limits the heap for HTTP requests and responses whose size depends on the data. A request reserves memory before its
+ * work begins, and releases it when the client has the response. If no memory is free, it waits for some seconds and
+ * then gets a retriable error. A request larger than the whole budget waits until it is the only one. Thread-safe.
  */
 public final class HttpMemory {
 
-    /** One budget for the whole process. An eighth of the heap leaves room for logs and Kafka requests. */
+    /**
+     * The memory budget for responses, shared by the whole process. It is an eighth of the heap, to leave room for logs
+     * and Kafka requests.
+     */
     private static final HttpMemory OF_THIS_PROCESS =
             new HttpMemory(Math.max(16L << 20, Runtime.getRuntime().maxMemory() / 8), 10_000);
 
-    /** A separate budget for request bodies, as clients may send them slowly. */
+    /**
+     * The memory budget for request bodies. It is separate, so that clients that upload slowly cannot hold up
+     * responses.
+     */
     private static final HttpMemory FOR_BODIES =
             new HttpMemory(Math.max(16L << 20, Runtime.getRuntime().maxMemory() / 16), 10_000);
 
     /**
-     * A Content-Length with fewer digits than this needs no memory reservation. Such a body, below 100,000 bytes, takes
-     * less memory than its connection.
+     * A request whose Content-Length has fewer digits than this, so below 100,000 bytes, is read without a memory
+     * reservation. Such a body takes less memory than its connection.
      */
     private static final int FEW_DIGITS = 6;
 
     private static final int MANY_DIGITS = 18;
 
-    private static final long LEAST_BODY_BYTES = 1 << 17;
-    private static final long MOST_BODY_BYTES = 2 << 20;
+    private static final long MIN_BODY_BYTES = 1 << 17;
+    private static final long MAX_BODY_BYTES = 2 << 20;
 
     /**
      * How many copies of a body are in memory at once, in forms such as bytes, text, parsed JSON, records and a batch.
@@ -45,20 +51,20 @@ public final class HttpMemory {
     private static final long BODY_MS = 120_000;
 
     private final long capacityBytes;
-    private final long patienceMs;
+    private final long timeoutMs;
     private final Queue<Share> waiting = new ArrayDeque<>();
     private long usedBytes;
 
-    HttpMemory(long capacityBytes, long patienceMs) {
+    HttpMemory(long capacityBytes, long timeoutMs) {
         this.capacityBytes = capacityBytes;
-        this.patienceMs = patienceMs;
+        this.timeoutMs = timeoutMs;
     }
 
     public static HttpMemory ofThisProcess() {
         return OF_THIS_PROCESS;
     }
 
-    /** The reservation of one request. */
+    /** The memory that is reserved for one request. */
     public final class Share {
         private final Promise<Share> granted;
         private long bytes;
@@ -68,7 +74,7 @@ public final class HttpMemory {
             this.bytes = bytes;
         }
 
-        /** Releases the part that is no longer needed. */
+        /** Reduces the reservation to {@code neededBytes}, and gives the rest to waiting requests. */
         public void shrink(long neededBytes) {
             reduce(this, neededBytes);
             grant();
@@ -86,13 +92,14 @@ public final class HttpMemory {
             ctx.next();
             return;
         }
-        long bytes = length == null || length.length() > MANY_DIGITS ? MOST_BODY_BYTES : Long.parseLong(length);
+        long bytes = length == null || length.length() > MANY_DIGITS ? MAX_BODY_BYTES : Long.parseLong(length);
         ctx.request().pause();
-        ctx.addEndHandler(any -> ctx.request().resume()); // discards the body of a rejected request
+        // resume when the response has ended, so that the unread body of a rejected request is discarded
+        ctx.addEndHandler(any -> ctx.request().resume());
         FOR_BODIES
                 .take(
                         (ContextInternal) ctx.vertx().getOrCreateContext(),
-                        Math.clamp(bytes, LEAST_BODY_BYTES, MOST_BODY_BYTES) * COPIES)
+                        Math.clamp(bytes, MIN_BODY_BYTES, MAX_BODY_BYTES) * COPIES)
                 .onSuccess(share -> {
                     long timer = ctx.vertx().setTimer(BODY_MS, late -> {
                         if (!ctx.request().isEnded()) {
@@ -116,7 +123,7 @@ public final class HttpMemory {
         }
         grant();
         if (!granted.future().isComplete()) {
-            long timer = context.owner().setTimer(patienceMs, late -> granted.tryFail(new NoRoomException()));
+            long timer = context.owner().setTimer(timeoutMs, late -> granted.tryFail(new NoRoomException()));
             granted.future().onComplete(any -> context.owner().cancelTimer(timer));
         }
         return granted.future();

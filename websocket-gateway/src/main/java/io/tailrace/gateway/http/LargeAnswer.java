@@ -11,20 +11,26 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Sends responses with a size that depends on stored data. Each is built when memory is available, and releases it once the client has it. */
+/**
+ * Sends HTTP responses that can be large. Each is built only after memory has been reserved for it, and that memory is
+ * released when the client has received it.
+ */
 public final class LargeAnswer {
 
     public static final String JSON = "application/json";
 
-    /** The bytes that are copied out of the heap at a time. */
+    /**
+     * The size of the pieces in which a response is written, which limits how much of it is copied to direct memory at
+     * a time.
+     */
     private static final int PIECE_BYTES = 256 * 1024;
 
     /** A client that accepts no data for this long is disconnected, as other requests wait for the memory. */
-    private static final long PATIENCE_S = 60;
+    private static final long TIMEOUT_S = 60;
 
     private LargeAnswer() {}
 
-    /** Estimates the heap for listing or scanning all topics and partitions. */
+    /** Estimates the heap that a response needs which lists or scans all topics and partitions. */
     public static long heapBytes(ClusterImage image) {
         long partitions = image.topics().values().stream()
                 .mapToLong(topic -> topic.partitions().size())
@@ -32,7 +38,11 @@ public final class LargeAnswer {
         return (1 << 20) + 512L * image.topics().size() + 256 * partitions;
     }
 
-    /** @param heapBytes the estimated heap for building the response */
+    /**
+     * Reserves memory, builds the response and sends it.
+     *
+     * @param heapBytes the estimated heap for building the response
+     */
     public static void send(RoutingContext ctx, long heapBytes, String contentType, Supplier<Future<Buffer>> answer) {
         HttpMemory.ofThisProcess()
                 .take((ContextInternal) ctx.vertx().getOrCreateContext(), heapBytes)
@@ -73,7 +83,7 @@ public final class LargeAnswer {
         Buffer piece = body.slice(start, end);
         boolean isLast = end == body.length();
         return (isLast ? response.end(piece) : response.write(piece))
-                .timeout(PATIENCE_S, TimeUnit.SECONDS)
+                .timeout(TIMEOUT_S, TimeUnit.SECONDS)
                 .compose(written -> isLast ? Future.succeededFuture() : write(response, body, end));
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.http;
 
-/** The node must not get clients. {@code /readyz} responds with the message. */
+/** Signals that the node is not ready for clients. {@code /readyz} responds with this exception's message. */
 public final class NotReadyException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

@@ -30,8 +30,8 @@ public final class OriginPolicy {
     static final String SETTING = "http.allowed.origins";
 
     /**
-     * The end of the error for a rejected origin. It mentions proxies, because behind one that replaces the Host
-     * header, the server mistakes its own pages for foreign ones.
+     * The advice that ends the error message for a rejected origin. It mentions proxies, because behind a proxy that
+     * rewrites the Host header, the server takes its own pages for those of another origin.
      */
     private static final String REMEDY = SETTING + "; a proxy in front of this server must pass on the header Host";
 
@@ -57,7 +57,7 @@ public final class OriginPolicy {
         this.hosts = allowed.stream().map(OriginPolicy::host).collect(Collectors.toUnmodifiableSet());
     }
 
-    /** Returns regular expressions for the other allowed origins. */
+    /** Returns regular expressions for the origins that are allowed besides the server's own. */
     public List<String> patterns() {
         return Stream.concat(
                         named.stream().map(Pattern::pattern),
@@ -65,7 +65,10 @@ public final class OriginPolicy {
                 .toList();
     }
 
-    /** Why the request is refused, and which setting would admit it; empty if it is admitted. */
+    /**
+     * Checks the request's origin. Returns empty if it is allowed, and otherwise a message with the reason and the
+     * setting that would allow it.
+     */
     public Optional<String> refusal(HttpServerRequest request) {
         String host = called(request);
         if (loopbackOnly && !(host != null && (isLoopback(name(host)) || hosts.contains(lower(name(host)))))) {
@@ -81,7 +84,7 @@ public final class OriginPolicy {
                 : Optional.of("pages of " + origin + " are not admitted; name that origin in " + REMEDY);
     }
 
-    /** Why a request that was admitted may not administer the cluster; empty if it may. */
+    /** Checks whether the request's origin may use the admin API. Returns empty if it may, and otherwise the reason. */
     public Optional<String> refusalToAdminister(HttpServerRequest request) {
         String origin = request.headers().get(HttpHeaders.ORIGIN);
         return origin == null || isSame(origin, called(request)) || isNamed(origin)
@@ -96,7 +99,7 @@ public final class OriginPolicy {
         return origin != null && !isSame(origin, called(request));
     }
 
-    /** Returns the host that the client addressed. HTTP/2 has an authority instead of the Host header. */
+    /** Returns the host that the client has addressed: the Host header or, in HTTP/2, the {@code :authority}. */
     private static @Nullable String called(HttpServerRequest request) {
         String host = request.headers().get(HttpHeaders.HOST);
         HostAndPort authority = host == null ? request.authority() : null;
@@ -125,7 +128,7 @@ public final class OriginPolicy {
         }
     }
 
-    /** A host header without its port. */
+    /** Returns the host name in a Host header, without the port. */
     private static String name(String host) {
         if (host.startsWith("[")) {
             int end = host.indexOf(']');

@@ -36,7 +36,10 @@ public final class Refusals {
                 .errorHandler(500, Refusals::failed);
     }
 
-    /** Returns the methods that a path allows, as Vert.x Web does not report them. */
+    /**
+     * Returns the HTTP methods that are allowed on a path, for the Allow header. They are collected from the routes,
+     * because Vert.x Web does not report them.
+     */
     private static String methods(Router router, String path) {
         return router.getRoutes().stream()
                 .filter(route -> route.methods() != null && route.getPath() != null)

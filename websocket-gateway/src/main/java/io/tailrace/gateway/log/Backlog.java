@@ -22,33 +22,40 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queues the reads for lagging subscribers of one event loop. The number of concurrent reads is limited, which bounds
- * their memory. Subscribers that need the same part of a partition share one read and one decompression, so each read
- * serves more of them as their number grows. They keep sharing afterwards, because they then have the same position.
+ * Queues the log reads for one event loop's subscribers that are behind the end of their partition. It limits the
+ * number of concurrent reads, which bounds their memory.
+ *
+ * <p>Subscribers that need the same part of a partition share one read and one decompression, so the more of them wait,
+ * the more each read serves. They then have the same position, and keep sharing.
  */
 final class Backlog {
 
-    /** Maximum concurrent reads. Each holds at most one batch and its encoded form. */
+    /**
+     * The maximum number of concurrent log reads on this event loop. Each holds at most one batch and its encoded form.
+     */
     static final int PARALLEL = 32;
 
     /**
-     * The maximum number of concurrent reads of one partition. It is low, so that readers queue up and can share a
-     * read.
+     * The maximum number of concurrent reads of one partition. It is low on purpose, so that subscribers queue up and
+     * can share a read.
      */
     static final int PARALLEL_OF_ONE_PARTITION = 4;
 
-    /** How many offsets a reader may be ahead of the first in the queue and still share its read. One read covers about this many. */
+    /**
+     * A queued subscriber can share the read of the queue's first subscriber if it is less than this many offsets
+     * ahead. One read covers about this many.
+     */
     static final long REACH = 20_000;
 
     /**
-     * The number of results with records that are delivered before other tasks of the event loop may run. Each costs a
+     * The number of subscribers that are given their records before other tasks of the event loop may run. Each costs a
      * socket write.
      */
-    private static final int AT_ONCE = 128;
+    private static final int DELIVERIES_PER_TASK = 128;
 
     /**
-     * For that limit, this many results without records count as one with records. They must be delivered quickly, or
-     * the log grows before the last reader has reached its end.
+     * This many subscribers without matching records count as one against {@link #DELIVERIES_PER_TASK}. They cost no
+     * write, and must be served quickly, or the log would grow again before the last of them has caught up.
      */
     private static final int EMPTY_ONES = 16;
 
@@ -59,18 +66,18 @@ final class Backlog {
     private int running;
     private boolean awake;
 
-    /** @param later runs a task on this event loop, after the queued ones */
+    /** @param later runs a task on this event loop, after the tasks that are already queued */
     Backlog(Reading reading, Executor later) {
         this.reading = reading;
         this.later = later;
     }
 
-    /** Performs one read for a group of readers. */
+    /** Performs one log read on behalf of several subscribers. */
     interface Reading {
 
         /**
-         * Reads once for the group. Never fails. Readers that are missing from the result stay in the queue, and the
-         * first reader then keeps its place.
+         * Reads the partition once, and returns the outcome for each subscriber of the group that this read could
+         * serve. The others are put back at the front of the queue. Never fails.
          */
         Future<Map<Reader, ReadOutcome<Buffer>>> read(PartitionKey partition, Group group);
     }
@@ -88,7 +95,7 @@ final class Backlog {
     private record Wish(
             Reader reader, boolean latestPerKey, BooleanSupplier wanted, Promise<ReadOutcome<Buffer>> outcome) {}
 
-    /** The readers that wait for one partition, in order of arrival. */
+    /** The queue of subscribers that wait for a read of one partition, in order of arrival. */
     private static final class Line {
         private final PartitionKey partition;
         private Deque<Wish> waiting = new ArrayDeque<>();
@@ -101,8 +108,10 @@ final class Backlog {
     }
 
     /**
-     * @param wanted is checked before the read starts; false gives {@link ReadOutcome.Skipped}
-     * @return never fails
+     * Queues a read for one subscriber. The future never fails.
+     *
+     * @param wanted is checked just before the read starts; if it returns false, the outcome is
+     *     {@link ReadOutcome.Skipped}
      */
     Future<ReadOutcome<Buffer>> read(
             PartitionKey partition, Reader reader, boolean latestPerKey, BooleanSupplier wanted) {
@@ -125,7 +134,10 @@ final class Backlog {
         }
     }
 
-    /** Starts reads after this turn, so that readers that arrive during the turn can share them. */
+    /**
+     * Schedules the start of the queued reads as a later task, so that subscribers that arrive in the current task can
+     * still share them.
+     */
     private void awaken() {
         if (!awake && running < PARALLEL) {
             awake = true;
@@ -167,7 +179,10 @@ final class Backlog {
                 });
     }
 
-    /** Removes the first reader from the queue, and all that can share its read. Cancelled reads are completed without records. */
+    /**
+     * Removes the first subscriber from the queue, together with all that can share its read. Subscribers that no
+     * longer want their read are completed without records.
+     */
     private static List<Wish> take(Line line) {
         List<Wish> along = new ArrayList<>();
         List<Wish> unwanted = new ArrayList<>(0);
@@ -202,9 +217,12 @@ final class Backlog {
                 && !found.chunk().isEmpty();
     }
 
-    /** Delivers a few results at a time, as each one causes a socket write. */
+    /**
+     * Hands the results of a read to its subscribers. It yields to other tasks of the event loop now and then, because
+     * each result causes a socket write.
+     */
     private void handOut(Iterator<Wish> along, Map<Reader, ReadOutcome<Buffer>> outcomes, Line line) {
-        for (int room = AT_ONCE * EMPTY_ONES; room > 0 && along.hasNext(); ) {
+        for (int room = DELIVERIES_PER_TASK * EMPTY_ONES; room > 0 && along.hasNext(); ) {
             Wish wish = along.next();
             ReadOutcome<Buffer> outcome = outcomes.get(wish.reader);
             room -= hasRecords(outcome) ? EMPTY_ONES : 1;

@@ -9,8 +9,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The subscribers of a {@link Tail} that have the same filter and encoding. Usually there is only one, because few
- * subscribers filter by the same key.
+ * The subscribers at the end of a partition (see {@link Tail}) that have the same filter and encoding, and so get the
+ * same bytes. Usually there is only one, because few subscribers filter by the same key.
  */
 final class FilterGroup {
 
@@ -18,12 +18,12 @@ final class FilterGroup {
 
     private @Nullable TailMember first;
 
-    /** The further members, in order of arrival; null while there are none. */
+    /** The subscribers other than {@link #first}, in order of arrival; null if there are none. */
     private @Nullable Set<TailMember> more;
 
     /**
-     * The positions of the subscribers that joined while a shared read was being decoded, which may not include them;
-     * null if there are none.
+     * If this group was created while new records were being decoded, those were not decoded for its filter. This map
+     * then holds the position at which each subscriber has joined; otherwise it is null.
      */
     private @Nullable Map<TailMember, Position> joined;
 
@@ -32,8 +32,8 @@ final class FilterGroup {
     }
 
     /**
-     * Returns true if this group was created while the current shared read was being decoded, so that this read has
-     * nothing for it.
+     * Returns true if this group was created while new records were being decoded, so that they were not decoded for
+     * its filter.
      */
     boolean isNew() {
         return joined != null;
@@ -94,16 +94,16 @@ final class FilterGroup {
     }
 
     /**
-     * Returns the position up to which a subscriber has its records. That is {@code served}, the position of the whole
-     * group, unless the subscriber has just joined.
+     * Returns the position up to which a subscriber has received its records. That is {@code served}, the position of
+     * the whole group, unless the subscriber has only just joined.
      */
     Position served(TailMember member, Position served) {
         return joined == null ? served : joined.getOrDefault(member, served);
     }
 
     /**
-     * Called when a shared read was delivered up to {@code next}. Removes the subscribers that joined at an earlier
-     * position and missed that read, and returns them with their positions.
+     * Called after new records up to {@code next} were delivered to the other groups. Removes the subscribers that have
+     * missed some of them because this group was too new, and returns them with their positions.
      */
     Map<TailMember, Position> settle(Position next) {
         Map<TailMember, Position> missed = new HashMap<>();

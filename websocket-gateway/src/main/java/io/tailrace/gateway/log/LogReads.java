@@ -46,30 +46,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads committed records for one event loop. Lagging subscribers wait in a {@link Backlog}, and those at the end share a {@link Tail}.
+ * Reads committed records for the subscribers of one event loop. Those that are behind wait in a {@link Backlog}, and
+ * those at the end of a partition share a {@link Tail}.
  *
- * <p>A worker copies the bytes from files, decompresses them and encodes them.
+ * <p>A worker thread copies the bytes from the files, decompresses them and encodes them.
  */
 public final class LogReads {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogReads.class);
 
-    /** Maximum bytes of a shared or filtered read. The first batch is always read whole. */
+    /**
+     * The size of a log read that serves several subscribers or has a filter. The first batch is always read whole,
+     * even if it is larger.
+     */
     private static final int SHARED_BYTES = 256 * 1024;
 
-    /** The size of a read for the latest record of each key, most of which is discarded. */
+    /**
+     * The size of a log read for a subscriber that wants only the latest record of each key. It is large, because most
+     * of the records are discarded.
+     */
     private static final int CONFLATED_BYTES = 512 * 1024;
 
-    /** The largest batch that is read. It is read whole, and is in memory several times during decoding and encoding. */
-    private static final long MOST_BATCH_BYTES =
+    /**
+     * The largest batch that the gateway reads; a larger one fails the read. A batch must be read whole, and is in
+     * memory several times while it is decoded and encoded.
+     */
+    private static final long MAX_BATCH_BYTES =
             Math.max(16L << 20, Runtime.getRuntime().maxMemory() / 16);
 
     private static final int NO_LEADER_EPOCH = -1;
-    private static final int LEAST_BYTES = 4096;
+    private static final int MIN_BYTES = 4096;
 
     /**
-     * A subscriber that filters by key uses the key index if it is this many offsets behind, and its last read had only
-     * a few matches (the next constant).
+     * A subscriber that filters by key skips ahead with the key index if it is at least this many offsets behind, and
+     * its last read had fewer than {@link #FEW_MATCHES} matching records.
      */
     private static final int FAR_BEHIND = 2_000;
 
@@ -84,7 +94,7 @@ public final class LogReads {
     private final Backlog backlog;
     private final KeyIndexes keys;
 
-    /** @param later runs a task on this event loop, after the queued ones */
+    /** @param later runs a task on this event loop, after the tasks that are already queued */
     public LogReads(LogShards logs, KeyIndexes keys, MetadataView metadata, WorkerExecutor workers, Executor later) {
         this.keys = keys;
         this.logs = logs;
@@ -101,10 +111,10 @@ public final class LogReads {
     public record Form(View view, boolean latestPerKey) {}
 
     /**
-     * Reads the available records, without waiting for more.
+     * Reads the available records for a subscriber, without waiting for more. The future never fails.
      *
-     * @param wanted is checked before the read starts; false gives {@link ReadOutcome.Skipped}
-     * @return never fails
+     * @param wanted is checked just before the read starts; if it returns false, the outcome is
+     *     {@link ReadOutcome.Skipped}
      */
     public Future<ReadOutcome<Buffer>> read(
             PartitionKey partition, Position position, Credit.Grant grant, Form form, BooleanSupplier wanted) {
@@ -115,9 +125,9 @@ public final class LogReads {
     }
 
     /**
-     * Uses the key index to move a chunk's next position ahead to the next record with one of the subscriber's keys.
-     * This is safe because the preceding read has checked the position for gaps. The log's last offset is never
-     * skipped, because reading it supplies the position's leader epoch.
+     * After a read with few matches, uses the key index to skip to the next record with one of the subscriber's keys.
+     * That is safe, because the read has just confirmed that the position is still valid. The log's last offset is
+     * never skipped, because reading it tells the subscriber the current leader epoch.
      */
     private Future<ReadOutcome<Buffer>> skipOtherKeys(
             PartitionKey partition, Filter filter, ReadOutcome<Buffer> outcome) {
@@ -151,19 +161,19 @@ public final class LogReads {
     }
 
     /**
-     * Returns the size of a read. Shared and filtered reads are larger than the credit, because records that are
-     * filtered out use no credit and little work.
+     * Returns how many bytes to read. A shared or filtered read may exceed the subscriber's flow-control credit,
+     * because records that are filtered out use no credit and little work.
      */
     private static int bytesFor(Backlog.Group group) {
         boolean shared =
                 group.readers().size() > 1 || !group.first().view().filter().isAll();
-        int granted = Math.max(LEAST_BYTES, group.first().grant().bytes());
+        int granted = Math.max(MIN_BYTES, group.first().grant().bytes());
         return group.latestPerKey() ? CONFLATED_BYTES : shared ? Math.max(SHARED_BYTES, granted) : granted;
     }
 
     /**
-     * Gives an outcome without records, such as an offset out of range, to those readers of the group that are at the
-     * read's start position.
+     * Assigns an outcome without records, such as an offset out of range, to the subscribers whose position is exactly
+     * where the read began. It says nothing about the others.
      */
     private static Map<Reader, ReadOutcome<Buffer>> atItsPlace(Backlog.Group group, ReadOutcome<Buffer> outcome) {
         Map<Reader, ReadOutcome<Buffer>> outcomes = new HashMap<>();
@@ -175,7 +185,7 @@ public final class LogReads {
         return outcomes;
     }
 
-    /** Decodes on a worker and releases the result's records, whatever happens. */
+    /** Decodes a read's records for all its subscribers on a worker thread, and releases the records in any case. */
     private Future<Map<Reader, ReadOutcome<Buffer>>> decodeTogether(
             PartitionKey partition, Backlog.Group group, Read.Result result) {
         List<Read.AbortedTransaction> aborted = result.aborted() == null ? List.of() : result.aborted();
@@ -208,7 +218,8 @@ public final class LogReads {
     private static Map<Reader, ReadOutcome<Buffer>> outcomes(
             Backlog.Group group, BacklogDecoder.Pass pass, long visibleEnd) {
         if (pass.next().offset() <= group.first().from().offset()) {
-            // The bytes contain none of the requested offsets, so an immediate retry would not help.
+            // The read has returned no record at or after the requested offset. Report it as unavailable, so that the
+            // subscribers back off instead of retrying at once.
             return atItsPlace(group, new ReadOutcome.Unavailable<>());
         }
         Map<Reader, ReadOutcome<Buffer>> outcomes = new HashMap<>();
@@ -240,7 +251,10 @@ public final class LogReads {
         return () -> new SharedDecoder(partition, interests, position, chunk, aborted).decode(copy.get());
     }
 
-    /** The first call copies and releases the records, and blocks. Later calls return the same bytes. */
+    /**
+     * Returns a supplier of the records' bytes. Its first call copies them from the files, which blocks, and releases
+     * the records. Later calls return the same copy.
+     */
     static Supplier<ByteBuffer> copyOnce(LogRead.Records records) {
         return new Supplier<>() {
             private @Nullable ByteBuffer copy;
@@ -259,10 +273,14 @@ public final class LogReads {
         return copyAndRelease(records, null);
     }
 
-    /** @param target has room for the records; null for a new buffer */
+    /**
+     * Copies the records' bytes to the heap, and releases the records.
+     *
+     * @param target a buffer with room for the records, or null to allocate one
+     */
     static ByteBuffer copyAndRelease(LogRead.Records records, @Nullable ByteBuffer target) {
         try {
-            if (records.sizeBytes() > MOST_BATCH_BYTES) {
+            if (records.sizeBytes() > MAX_BATCH_BYTES) {
                 throw new IllegalStateException("a batch of " + (records.sizeBytes() >> 20)
                         + " MiB is too large for HTTP clients with this heap (TAILRACE_HEAP)");
             }
@@ -276,7 +294,10 @@ public final class LogReads {
         }
     }
 
-    /** Returns the outcome of a result without records; null if it has records. */
+    /**
+     * Converts a read that has returned an error or no records to the outcome for subscribers. Returns null if it has
+     * records.
+     */
     @Nullable
     ReadOutcome<Buffer> withoutRecords(PartitionKey partition, Read.Result result) {
         if (result.error() == Errors.OFFSET_OUT_OF_RANGE) {
@@ -304,7 +325,10 @@ public final class LogReads {
         return new ReadOutcome.Unavailable<>();
     }
 
-    /** Returns the ranges of committed records, without the partitions that are unavailable. Never fails. */
+    /**
+     * Returns the start offset and the last stable offset of each partition, omitting those that are unavailable. Never
+     * fails.
+     */
     public Future<List<Range>> ranges(TopicImage topic, List<Integer> partitions) {
         List<ListOffsets.Part> parts = new ArrayList<>();
         for (int partition : partitions) {
@@ -327,7 +351,7 @@ public final class LogReads {
         });
     }
 
-    /** Resolves a start point to a position. Never fails. */
+    /** Resolves where a subscription should start, such as "earliest" or a timestamp, to an offset. Never fails. */
     public Future<SubscriptionEvent<Buffer>> locate(PartitionKey partition, StartPoint start) {
         return switch (start) {
             case StartPoint.At at -> Future.succeededFuture(located(partition, at.position()));
@@ -349,7 +373,8 @@ public final class LogReads {
                     }
                     return result.offset() >= 0 || timestamp == ListOffsetsRequest.LATEST_TIMESTAMP
                             ? Future.succeededFuture(located(partition, Position.at(Math.max(0, result.offset()))))
-                            : offset(partition, ListOffsetsRequest.LATEST_TIMESTAMP); // all records are older
+                            // no record is that recent, so start at the end
+                            : offset(partition, ListOffsetsRequest.LATEST_TIMESTAMP);
                 })
                 .otherwise(failure -> notLocated(partition, unavailable(partition, failure)));
     }

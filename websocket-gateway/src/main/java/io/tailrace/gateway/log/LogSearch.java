@@ -38,27 +38,35 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogSearch {
 
-    /** How long a call keeps searching after its first read of a range, if the client will request the rest. */
+    /**
+     * How long one search call keeps reading after its first step. It then returns the unsearched ranges, which the
+     * client can request next.
+     */
     public static final long MOMENT_NS = 250_000_000;
 
-    private static final int LEAST_READ_BYTES = 1 << 16;
-    private static final int MOST_READ_BYTES = 1 << 21;
+    private static final int MIN_READ_BYTES = 1 << 16;
+    private static final int MAX_READ_BYTES = 1 << 21;
 
-    /** A response ends with the record that reaches this size; a search holds about as much while it runs. */
-    private static final long MOST_ANSWER_BYTES = 4 << 20;
+    /**
+     * The size at which a search response is cut off, after the record that reaches it. A running search holds about as
+     * much in matches.
+     */
+    private static final long MAX_ANSWER_BYTES = 4 << 20;
 
     /** The maximum number of bytes to scan in one step of a search, even if few records match. */
-    private static final long MOST_PIECE_BYTES = 8 << 20;
+    private static final long MAX_PIECE_BYTES = 8 << 20;
 
-    /** The heap that one call takes: records found, a read being unpacked and encoded, and the response. */
-    public static final long HEAP_BYTES = 3 * MOST_ANSWER_BYTES;
+    /**
+     * The heap to reserve for one search call. It covers the matches, the read that is being decoded, and the response.
+     */
+    public static final long HEAP_BYTES = 3 * MAX_ANSWER_BYTES;
 
     /** How long a search waits for an index that is catching up, before it scans the log. */
     private static final long INDEX_WAIT_MS = 1_000;
 
     /**
-     * The number of offsets to request from the key index in a search's first step. It is small, because each may cost
-     * a read; it grows while the offsets lie close together.
+     * The number of matching offsets to request from the key index in a search's first step. It is small, because each
+     * may need its own read. Later steps request more if the offsets lie close together.
      */
     private static final int FIRST_HITS = 64;
 
@@ -78,9 +86,11 @@ public final class LogSearch {
     }
 
     /**
-     * Looks up the newest hits of a filter in all ranges at once; see {@link KeyIndexes#find}. Never fails.
+     * Looks up in the key indexes the newest offsets that match the filter, for all partitions at once; see
+     * {@link KeyIndexes#find}. Never fails.
      *
-     * @return without the partitions that are empty or must be scanned
+     * @return the hits by partition. It omits empty partitions, and those that must be scanned because the index cannot
+     *     answer
      */
     public Future<Map<PartitionKey, KeyHits>> newestHits(
             TopicImage topic, List<Range> ranges, Filter filter, int wanted, long maxWaitMs) {
@@ -128,8 +138,8 @@ public final class LogSearch {
                 if (found != null) {
                     ranges.add(new Range(partition, found.logStartOffset(), found.highWatermark(), Range.UNKNOWN));
                 } else if (!nodes.containsKey(topic.partitions().get(partition).leader())) {
-                    // Its leader is unreachable. If the leader has responded without it, the partition was never
-                    // written.
+                    // Report the partition as unread only if its leader is unreachable. If the leader has responded
+                    // without listing it, the partition is simply empty.
                     unread.add(partition);
                 }
             }
@@ -146,23 +156,23 @@ public final class LogSearch {
     /**
      * Runs a search. Never fails.
      *
-     * @param momentNs how long the search continues after its first step
+     * @param momentNs the time limit, which applies once the first read is done
      */
     public Future<Answer> run(TopicImage topic, SearchPlan plan, SearchScan scan, int wanted, long momentNs) {
-        return run(topic, plan, scan, wanted, new Bounds(momentNs, MOST_ANSWER_BYTES), Map.of());
+        return run(topic, plan, scan, wanted, new Bounds(momentNs, MAX_ANSWER_BYTES), Map.of());
     }
 
     /**
-     * The limits of a search that has not found enough matches.
+     * The limits at which a search stops even if it has not found enough matches.
      *
-     * @param momentNs how long the search continues after its first step
-     * @param answerBytes the response ends with the record that reaches this size; the search uses {@link #heapBytes}
-     *     meanwhile
+     * @param momentNs the time limit, which applies once the first read is done
+     * @param answerBytes the response is cut off after the record that reaches this size; {@link #heapBytes} derives
+     *     the search's memory from it
      */
     public record Bounds(long momentNs, long answerBytes) {
 
         public long heapBytes() {
-            return MOST_ANSWER_BYTES + 2 * answerBytes;
+            return MAX_ANSWER_BYTES + 2 * answerBytes;
         }
     }
 
@@ -194,12 +204,14 @@ public final class LogSearch {
         private boolean hasRead;
         private long records;
 
-        /** The size of the searched records, and the bytes that were read for them. */
+        /**
+         * The total size of the records that were searched. {@code bytes} is how much was read from the logs for them.
+         */
         private long recordBytes;
 
         private long bytes;
 
-        /** The size of the JSON of the matches in the plan. */
+        /** The size of the JSON of the matches that the search holds so far. */
         private long heldBytes;
 
         /** The number of offsets to request from the key index in the next step. */
@@ -219,8 +231,9 @@ public final class LogSearch {
             this.wanted = wanted;
             this.bounds = bounds;
             this.maxHits = Math.min(wanted, FIRST_HITS);
-            // The partitions share the memory budget, because each must hold some matches before their order is known.
-            this.mostFoundBytes = Math.max(LEAST_READ_BYTES, bounds.answerBytes() / Math.max(1, plan.partitions()));
+            // Divide the memory budget among the partitions, because the search must hold matches from each before it
+            // can merge them in order.
+            this.mostFoundBytes = Math.max(MIN_READ_BYTES, bounds.answerBytes() / Math.max(1, plan.partitions()));
         }
 
         Future<Answer> on() {
@@ -258,7 +271,10 @@ public final class LogSearch {
             return System.nanoTime() - startedNs > bounds.momentNs();
         }
 
-        /** Moves matches to the response until it is large enough, and rereads those without JSON. */
+        /**
+         * Adds matches to the response until that reaches its size limit. A match whose JSON was dropped to save memory
+         * is read from the log again.
+         */
         private Future<Answer> fill(List<Match> taken, List<Match> whole, long sizeBytes) {
             long size = sizeBytes;
             for (int i = 0; i < taken.size(); i++) {
@@ -319,7 +335,7 @@ public final class LogSearch {
                 this.hits = new TreeSet<>(found.offsets());
             }
 
-            /** Rereads a single record. */
+            /** Prepares to read the record of one match again. */
             Reading(Match match) {
                 this(new Piece(match.partition(), match.offset(), match.offset() + 1));
             }
@@ -333,7 +349,7 @@ public final class LogSearch {
                         plan.shorten(
                                 piece,
                                 Math.min(
-                                        seenRecords * MOST_PIECE_BYTES / Math.max(1, seenBytes),
+                                        seenRecords * MAX_PIECE_BYTES / Math.max(1, seenBytes),
                                         seenRecords * mostFoundBytes / Math.max(1, foundBytes)));
                     } else {
                         Piece done = new Piece(piece.partition(), piece.from(), Math.min(at.offset(), piece.until()));
@@ -351,7 +367,10 @@ public final class LogSearch {
                 });
             }
 
-            /** The record with its JSON; empty if it was deleted meanwhile, or cannot be read now. */
+            /**
+             * Reads the match's record again to get its JSON. The result is empty if the record was deleted meanwhile,
+             * or cannot be read now.
+             */
             Future<List<Match>> again() {
                 return read(0).map(end -> {
                     if (lost) {
@@ -382,15 +401,16 @@ public final class LogSearch {
             }
 
             /**
-             * Returns true if the offset range is so large that a shorter one should be read instead. A search for the
-             * newest records must otherwise scan all of it before it gets to them.
+             * Returns true if the current offset range holds too much data for one step, so that a shorter one should
+             * be read instead. That matters when searching backwards, because the newest records are at the range's
+             * end.
              */
             private boolean isTooLong() {
                 if (seenRecords == 0 || piece.until() - piece.from() == 1) {
                     return false;
                 }
                 double whole = plan.isNewestFirst() ? 1 + (double) (piece.until() - at.offset()) / seenRecords : 1;
-                return seenBytes * whole > MOST_PIECE_BYTES || foundBytes * whole > mostFoundBytes;
+                return seenBytes * whole > MAX_PIECE_BYTES || foundBytes * whole > mostFoundBytes;
             }
 
             /**
@@ -411,12 +431,13 @@ public final class LogSearch {
             /** Estimates the bytes up to offset {@code until}, from the average size of the records so far. */
             private int bytesTo(long until) {
                 long expected = records == 0 ? 0 : (until - at.offset()) * recordBytes / records;
-                return Math.clamp(expected + expected / 8, LEAST_READ_BYTES, MOST_READ_BYTES);
+                return Math.clamp(expected + expected / 8, MIN_READ_BYTES, MAX_READ_BYTES);
             }
 
             private Future<Void> take(Read.Result result, long held) {
                 if (result.error() == Errors.OFFSET_OUT_OF_RANGE && result.logStartOffset() > at.offset()) {
-                    at = Position.at(result.logStartOffset()); // the records were deleted meanwhile
+                    // retention has deleted the records meanwhile, so continue at the log start
+                    at = Position.at(result.logStartOffset());
                     return Future.succeededFuture();
                 }
                 if (result.error() != Errors.NONE) {

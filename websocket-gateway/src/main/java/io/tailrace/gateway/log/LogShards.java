@@ -22,7 +22,10 @@ public interface LogShards {
      */
     <R> Future<R> ask(PartitionKey partition, LogRequest<R> request);
 
-    /** Finds committed offsets in any partitions. Completes on the caller's context with one result for each part, and never fails. */
+    /**
+     * Runs ListOffsets with read_committed isolation for any partitions of the cluster. Completes on the caller's
+     * context with one result for each part, and never fails.
+     */
     default Future<List<ListOffsets.Result>> offsets(List<ListOffsets.Part> parts) {
         return Future.all(parts.stream()
                         .map(part -> ask(part.partition(), new ListOffsets(Isolation.READ_COMMITTED, List.of(part)))
@@ -35,7 +38,10 @@ public interface LogShards {
     /** Describes the partitions of every reachable node. Completes on the caller's context. */
     Future<Map<Integer, List<DescribePartitions.Reply>>> describe();
 
-    /** Returns the locks of a share group's members on every reachable node. Completes on the caller's context. */
+    /**
+     * Returns the records that the members of a share group have acquired, from every reachable node. Completes on the
+     * caller's context.
+     */
     default Future<List<ShareCall.PartitionLock>> locks(String shareGroup) {
         return Future.succeededFuture(List.of());
     }

@@ -34,7 +34,9 @@ public final class Publisher {
     private static final long TIMEOUT_MS = 30_000;
     private static final String LOST = "the log cannot be reached now";
 
-    /** The size at which a batch is closed, well below the default limit of topics. */
+    /**
+     * The size at which a batch is sent and a new one begun. It is well below the default {@code max.message.bytes}.
+     */
     private static final long BATCH_BYTES = 256 * 1024;
 
     private final LogShards logs;
@@ -57,7 +59,10 @@ public final class Publisher {
         }
     }
 
-    /** Writes records to a topic; each succeeds or fails alone, in the order given for each partition. Never fails. */
+    /**
+     * Writes records to a topic, keeping their order within each partition. The future never fails: each record has its
+     * own result.
+     */
     public Future<List<Result>> write(TopicImage topic, List<NewRecord> records) {
         Result[] results = new Result[records.size()];
         Map<Integer, Batch> open = new LinkedHashMap<>();
@@ -86,12 +91,19 @@ public final class Publisher {
     /** The result for a batch of an idempotent producer. */
     public sealed interface Outcome {
 
-        /** @param offset the offset of the first record, or -1 for an old duplicate with an unknown offset */
+        /**
+         * The batch is in the log.
+         *
+         * @param offset the offset of its first record, or -1 if it is an old duplicate whose offset is no longer known
+         */
         record Written(long offset) implements Outcome {}
 
         record Refused(ErrorCode error, String text) implements Outcome {}
 
-        /** An earlier batch is missing, or the log has another state for the producer. */
+        /**
+         * The log has rejected the batch's sequence number: an earlier batch is missing, or the log has a different
+         * state for this producer.
+         */
         record OutOfOrder() implements Outcome {}
 
         /**
@@ -136,7 +148,10 @@ public final class Publisher {
         };
     }
 
-    /** Returns an error text for users. Some of Kafka's own texts address client developers. */
+    /**
+     * Returns the error message for the user. It replaces some of Kafka's standard messages, which are written for
+     * client developers.
+     */
     private static String text(TopicImage topic, int partition, Append.Result result) {
         if (result.message() != null) {
             return result.message();
@@ -162,9 +177,10 @@ public final class Publisher {
     }
 
     /**
-     * Chooses the partition for a record of a session. A resent record gets the same one.
+     * Chooses the partition for a record of a publish session. The choice is deterministic, so a resent record goes to
+     * the same partition.
      *
-     * @param seq spreads records without a key
+     * @param seq the record's sequence number in the session, which spreads records without a key
      */
     public static int partition(TopicImage topic, NewRecord record, long seq) {
         if (record.partition() != NewRecord.ANY_PARTITION) {

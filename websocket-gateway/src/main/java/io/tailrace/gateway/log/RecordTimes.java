@@ -38,7 +38,10 @@ public final class RecordTimes {
         this.workers = workers;
     }
 
-    /** The time of the first record from an offset on, in ms since 1970; {@link #UNKNOWN} if it cannot be read now. Never fails. */
+    /**
+     * Returns the first timestamp of the batch at or after an offset, in epoch milliseconds, or {@link #UNKNOWN} if it
+     * cannot be read now. Never fails.
+     */
     public Future<Long> at(PartitionKey partition, long offset) {
         Place place = new Place(partition, offset);
         Long remembered = known.get(place);

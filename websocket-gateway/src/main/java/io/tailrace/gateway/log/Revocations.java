@@ -90,7 +90,10 @@ public final class Revocations {
         follow();
     }
 
-    /** Returns false until this node has read the revocations from before its start. It must not accept tokens until then. */
+    /**
+     * Returns true once this node has read all revocations that were written before it started. It must not accept
+     * tokens until then.
+     */
     public boolean isLoaded() {
         return isLoaded;
     }
@@ -146,7 +149,10 @@ public final class Revocations {
         });
     }
 
-    /** Creates the topic, and returns why the record is not written yet. */
+    /**
+     * Tries to create the revocations topic. The result is always a failure message, so that the caller retries its
+     * write; it is reported if the retries run out.
+     */
     private Future<String> create() {
         long nodes = metadata.image().brokers().values().stream()
                 .filter(it -> !it.fenced())
@@ -196,7 +202,7 @@ public final class Revocations {
                 isLoaded = true;
             }
             isFollowing.set(false);
-            follow(); // the topic may have been created again
+            follow(); // start following again if the topic has been recreated meanwhile
             return;
         }
         long deadlineMs = isLoaded ? System.currentTimeMillis() + READ_WAIT_MS : 0;
@@ -211,7 +217,10 @@ public final class Revocations {
                 });
     }
 
-    /** Applies the result of a read, and returns where to continue. Applying a revocation twice does no harm. */
+    /**
+     * Applies the revocations that a read of the topic has returned, and returns the position for the next read.
+     * Applying a revocation twice does no harm.
+     */
     private Position apply(Read.Result result, Position at) {
         ByteBuffer batches = LogReads.copyAndRelease(result.records());
         if (result.error() == Errors.OFFSET_OUT_OF_RANGE || result.diverging() != null) {

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 
 /**
- * Delivers the records of one shared read to its subscribers, a few at a time. Other work on the event loop, including
- * Kafka clients, then does not wait for ten thousand writes.
+ * Delivers the new records of a partition to the subscribers at its end, a few subscribers per task. So other work on
+ * the event loop, including that of Kafka clients, does not wait for ten thousand socket writes.
  */
 final class Serving {
 
@@ -26,7 +26,8 @@ final class Serving {
     private final Iterator<Map.Entry<View, List<Chunk<Buffer>>>> views;
 
     /**
-     * The group of subscribers with one filter that is being served. The next fields hold its chunks and its members.
+     * The subscribers with one filter and encoding that are being served now. The next two fields hold their records
+     * and a snapshot of the subscribers.
      */
     private FilterGroup cohort = new FilterGroup(false);
 

@@ -11,14 +11,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The subscribers of one event loop that are at the end of a partition, with any filter. A subscriber costs one write
- * for the records that it gets, and nothing for the others.
+ * The subscribers of one event loop that have caught up with the end of a partition. They all get new records from one
+ * shared read, whatever their filters. A subscriber costs one socket write for matching records, and nothing for
+ * others.
  *
- * <p>A tail buffers nothing. A subscriber that cannot take a chunk leaves, reads on its own from its position, and
- * rejoins at the end.
+ * <p>A tail buffers nothing. A subscriber that cannot take more records leaves, reads on its own from its position, and
+ * rejoins when it has caught up.
  *
- * <p>The {@link TailReader} reads and decodes new records in passes. A subscriber with a new filter that joins during a
- * pass gets nothing from it. It reads these records on its own, unless it is already past them.
+ * <p>The {@link TailReader} decodes each read for the filters that are registered when the decoding begins. A
+ * subscriber that brings a new filter during the decoding misses that read, and fetches those records on its own,
+ * unless it is already past them.
  */
 final class Tail {
 
@@ -31,18 +33,18 @@ final class Tail {
     /** The filters and encodings that were added while the current shared read was being decoded. */
     private final List<View> fresh = new ArrayList<>();
 
-    /** The position after the last shared read that this tail has started to deliver. */
+    /** The log position after the newest records that this tail has begun to deliver to its subscribers. */
     private Position position = Position.at(0);
 
     /**
-     * The position after the last shared read that all subscribers have received. It is behind {@link #position} during
-     * a delivery.
+     * The log position up to which all subscribers have received their records. It is behind {@link #position} while a
+     * delivery is in progress.
      */
     private Position delivered = Position.at(0);
 
     /**
-     * The sequence number of the last shared read that all subscribers have received, or of the last one before this
-     * tail was attached.
+     * The sequence number of the last {@link TailReader} read that this tail has completely delivered. Initially it is
+     * that of the last read before this tail was attached.
      */
     private long passed;
 
@@ -56,7 +58,10 @@ final class Tail {
         this.onClose = onClose;
     }
 
-    /** Attaches the tail to its reader. Call it once, first; if it fails, discard the tail. */
+    /**
+     * Registers this tail with the partition's shared reader. Call it once, before any other method, and discard the
+     * tail if it is not attached.
+     */
     TailReader.Attached attach(Position at) {
         TailReader.Attached attached = reader.attach(this, at);
         if (attached instanceof TailReader.Attached.At here) {
@@ -71,7 +76,10 @@ final class Tail {
         later.execute(task);
     }
 
-    /** Adds a member. Returns false if the tail is already past its position. */
+    /**
+     * Adds a subscriber at the given position. Returns false if the shared read has already passed that position, so
+     * that the subscriber must catch up on its own.
+     */
     boolean join(TailMember member, View view, Position at) {
         if (at.offset() < position.offset()) {
             return false;
@@ -151,7 +159,7 @@ final class Tail {
         missed.forEach((member, at) -> member.onTailMissed(partition, at));
     }
 
-    /** Closes the tail when its reader has ended. Each member then reads on its own. */
+    /** Closes this tail because the shared reader has stopped. Each subscriber then continues with its own reads. */
     void end() {
         if (!closed) {
             closed = true;

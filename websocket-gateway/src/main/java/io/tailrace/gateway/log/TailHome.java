@@ -10,17 +10,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event loop that runs {@link TailReader}s and batches their work, as a thread hop costs more than a few records. The readers read at the
- * same time, so one turn of a log shard answers all of them. One worker task then decodes all responses.
+ * An event loop on which {@link TailReader}s run. It batches their work, because handing work to another thread costs
+ * more than processing a few records. All readers send their reads at the same time, so a log shard answers them
+ * together, and one worker task then decodes all responses.
  *
- * <p>Belongs to the event loop, except for {@link #execute}.
+ * <p>Confined to that event loop, except for {@link #execute}.
  */
 final class TailHome {
 
-    /** The minimum time between two rounds of reads. The first record after a quiet time comes at once, and a steady stream comes in batches. */
+    /**
+     * The minimum time between two rounds of reads at the end of partitions. So the first record after a quiet period
+     * is delivered at once, while a steady stream is delivered in batches.
+     */
     private static final long PACE_NS = 2_000_000;
 
-    /** The stored bytes that one worker task decodes. More are spread over several workers. */
+    /** About how many stored bytes one worker task decodes. More than that is spread over several tasks. */
     private static final int TOGETHER_BYTES = 64 * 1024;
 
     /** Runs blocking work on another thread. The future completes on the calling event loop. */
@@ -35,7 +39,7 @@ final class TailHome {
     private List<Runnable> due = new ArrayList<>();
     private List<Job> jobs = new ArrayList<>();
 
-    /** The time of the last round, from {@code System.nanoTime}. */
+    /** The time at which the last round of reads was sent, from {@code System.nanoTime}. */
     private long roundNs = System.nanoTime() - PACE_NS;
 
     private boolean waiting;
@@ -55,7 +59,7 @@ final class TailHome {
         later.execute(task);
     }
 
-    /** Runs a task in the next round. */
+    /** Runs a task together with the next round of reads, which comes at most every {@link #PACE_NS}. */
     void inNextRound(Runnable read) {
         due.add(read);
         if (!waiting) {
@@ -90,7 +94,10 @@ final class TailHome {
             this.sizeBytes = sizeBytes;
         }
 
-        /** Runs the job. Its failure does not affect the other jobs. */
+        /**
+         * Runs the decoding and stores its result or exception, so that a failure does not affect the other jobs in the
+         * same worker task.
+         */
         void run() {
             try {
                 pass = work.get();
@@ -111,7 +118,7 @@ final class TailHome {
     }
 
     /**
-     * Runs work on a worker, together with the other work of this turn.
+     * Runs a decoding on a worker thread, batched with the others that the current task of the event loop submits.
      *
      * @param sizeBytes the stored bytes to decode
      */

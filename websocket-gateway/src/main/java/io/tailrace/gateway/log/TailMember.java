@@ -5,19 +5,20 @@ import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Position;
 import io.vertx.core.buffer.Buffer;
 
-/** A subscriber that receives records from a shared read. */
+/** A subscriber at the end of a partition, which receives new records from a read that it shares with others. */
 public interface TailMember {
 
     /**
-     * Delivers new records that match the member's view. No matching record lies between these and the previous chunk, or the position where
-     * it joined. The member must check whether it already has some of them, and leave if so.
+     * Delivers new records that match the subscriber's filter. No matching record is skipped between these and the
+     * previous delivery, or the position at which it joined. If the subscriber already has some of these records, it
+     * must leave the shared read.
      */
     void onTail(int partition, Chunk<Buffer> chunk);
 
     /**
-     * The shared read has dropped this member.
+     * Called when the subscriber was removed from the shared read, and must continue with its own reads.
      *
-     * @param served the member has received all its records before this position
+     * @param served the subscriber has received all its records before this position
      */
     void onTailMissed(int partition, Position served);
 }

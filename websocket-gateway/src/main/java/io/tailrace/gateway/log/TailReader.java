@@ -39,7 +39,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class TailReader {
 
-    /** Maximum bytes of one shared read. The first batch is always read whole. */
+    /**
+     * The maximum size of one read at the end of a partition. The first batch is always read whole, even if it is
+     * larger.
+     */
     private static final int READ_BYTES = 256 * 1024;
 
     private static final long WAIT_MS = 30_000;
@@ -53,31 +56,34 @@ final class TailReader {
     private final Interests interests = new Interests();
 
     /**
-     * The attached tails. This object's lock guards this field and the following ones, except {@code unserved} and
-     * those that belong to the reader's event loop.
+     * The event loops' tails that receive this reader's records. This field and the following ones, up to
+     * {@link #closed}, are guarded by this object's lock.
      */
     private final List<Tail> tails = new ArrayList<>();
 
     private @Nullable Position position;
 
-    /** The sequence number of the newest shared read whose decoding has begun; 0 if none has. */
+    /**
+     * The sequence number of the newest read whose decoding has begun, or 0 if there is none. Reads are numbered from
+     * 1.
+     */
     private long begun;
 
-    /** The sequence number of the newest shared read that was handed to the tails. */
+    /** The sequence number of the newest read whose decoded records were handed to the event loops for delivery. */
     private long handedOut;
 
-    /** Whether some tail has yet to deliver the newest shared read. */
+    /** True from when the decoding of a read begins until all event loops have delivered it. */
     private boolean passing;
 
     private boolean closed;
 
     /**
-     * A countdown to the next read: the tails that have yet to deliver the last one, plus one until the minimum time
-     * between reads has passed.
+     * The next read starts when this count reaches 0. It counts the event loops that are still delivering the previous
+     * read, plus one until the minimum time between reads has passed.
      */
     private final AtomicInteger unserved = new AtomicInteger();
 
-    /** The handle with which the waiting read is released. Only the reader's event loop uses it. */
+    /** The handle with which the current long-polling read can be ended early. Only the reader's event loop uses it. */
     private ReadGate gate = new ReadGate(1);
 
     /** Whether a read is waiting for records. Only the reader's event loop uses it. */
@@ -100,17 +106,17 @@ final class TailReader {
          */
         record At(Position position, long skippedPass) implements Attached {}
 
-        /** The reader is already past the position. */
+        /** The tail was not attached, because the reader has already passed the requested position. */
         record Past() implements Attached {}
 
-        /** The reader is closed. */
+        /** The tail was not attached, because the reader has closed. */
         record Closed() implements Attached {}
     }
 
     /**
-     * Attaches a tail. The first tail determines where reading begins.
+     * Registers an event loop's tail to receive this reader's records. The first tail determines where reading begins.
      *
-     * @param at the position of the tail's first member
+     * @param at the position of the tail's first subscriber
      */
     synchronized Attached attach(Tail tail, Position at) {
         if (closed) {
@@ -128,7 +134,7 @@ final class TailReader {
         return new Attached.At(here, handedOut);
     }
 
-    /** Detaches a tail. Reading ends with the last one. */
+    /** Unregisters an event loop's tail. The reader closes when the last one is gone. */
     void detach(Tail tail) {
         boolean last;
         synchronized (this) {
@@ -142,7 +148,10 @@ final class TailReader {
         }
     }
 
-    /** Ends the waiting read with an empty result. If the shard is unreachable, the read has already ended. */
+    /**
+     * Ends the long-polling read early, with an empty result. A failure is ignored: if the shard is unreachable, the
+     * read has ended anyway.
+     */
     private void release() {
         if (reading) {
             home.logs().ask(partition, new ReleaseRead(gate)).onFailure(gone -> {});
@@ -150,8 +159,8 @@ final class TailReader {
     }
 
     /**
-     * Registers a filter and encoding; each tail does so once for each. Returns the sequence number of a read that is
-     * already being decoded without it, or 0.
+     * Registers a filter and encoding for which new records must be decoded. If a read is already being decoded or
+     * delivered without it, returns that read's sequence number, and otherwise 0.
      */
     synchronized long add(View view) {
         interests.add(view);
@@ -162,7 +171,9 @@ final class TailReader {
         interests.remove(view);
     }
 
-    /** Starts decoding a read. Returns its start position, or null if the reader is closed. */
+    /**
+     * Records that the decoding of a read begins. Returns the read's start position, or null if the reader is closed.
+     */
     private synchronized @Nullable Position begin() {
         if (closed) {
             return null;
@@ -209,7 +220,10 @@ final class TailReader {
         end();
     }
 
-    /** Handles a read's result. An error or a divergence ends this reader, as only each member's own read can handle it. */
+    /**
+     * Handles the result of a read. An error or a diverged log closes this reader: each subscriber then reads on its
+     * own, and handles the problem for its own position.
+     */
     private void found(Read.Result result) {
         reading = false;
         boolean bad = result.error() != Errors.NONE || result.diverging() != null;
@@ -232,7 +246,9 @@ final class TailReader {
 
     private void unpacked(Position at, Pass pass) {
         if (pass.next().offset() <= at.offset()) {
-            end(); // no progress; the members' own reads retry with a back-off
+            // The read has made no progress. Close, so that the subscribers fall back to their own reads, which back
+            // off.
+            end();
             return;
         }
         Telling telling = tell(pass);
@@ -241,8 +257,8 @@ final class TailReader {
     }
 
     /**
-     * Counts down to the next read. It is called, on any event loop, when a tail has delivered the last read, and when
-     * the minimum time between reads has passed.
+     * Counts down to the next read. It is called, on any event loop, each time that one has delivered the previous
+     * read, and once when the minimum time between reads has passed.
      */
     void served() {
         if (unserved.decrementAndGet() == 0) {
@@ -251,7 +267,7 @@ final class TailReader {
         }
     }
 
-    /** Closes the reader, so that every member of every tail reads on its own. */
+    /** Closes the reader, so that all its subscribers on all event loops continue with their own reads. */
     private void end() {
         List<Tail> all;
         synchronized (this) {

@@ -7,7 +7,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** The shared reads of a node: one for each partition that has subscribers at its end, on any event loop. Thread-safe. */
+/**
+ * The node's {@link TailReader}s: one for each partition that has caught-up subscribers, on any event loop.
+ * Thread-safe.
+ */
 public final class TailReaders {
 
     private final List<TailHome> homes = new CopyOnWriteArrayList<>();

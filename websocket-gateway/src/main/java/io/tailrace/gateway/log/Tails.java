@@ -40,7 +40,10 @@ public final class Tails {
                 false);
     }
 
-    /** Serves a member from this position on. Returns false if the shared read is already past it, so that the member must read on its own. */
+    /**
+     * Adds a caught-up subscriber to the partition's shared read of new records. Returns false if that has already
+     * passed the subscriber's position, so that it must read on its own.
+     */
     public boolean join(TailMember member, PartitionKey partition, View view, Position at) {
         Tail tail = tails.get(partition);
         if (tail == null) {
@@ -72,7 +75,10 @@ public final class Tails {
         }
     }
 
-    /** Returns the position up to which a member has got all its records; null if it is not at the tail. */
+    /**
+     * Returns the position up to which a subscriber has received all its records, or null if it is not part of the
+     * partition's shared read.
+     */
     public @Nullable Position served(TailMember member, PartitionKey partition, View view) {
         Tail tail = tails.get(partition);
         return tail == null ? null : tail.served(member, view);

@@ -44,7 +44,7 @@ public record Login(Reception reception, Optional<LoginResource> elsewhere) impl
         ctx.next();
     }
 
-    /** Returns the client's identity, which this handler has set. */
+    /** Returns the authenticated client of a request that has passed this handler. */
     public static Visitor visitor(RoutingContext ctx) {
         return ctx.get(VISITOR);
     }

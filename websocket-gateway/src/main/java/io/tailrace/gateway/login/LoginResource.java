@@ -49,13 +49,13 @@ public record LoginResource(Access access, LoginService service) {
      * The maximum length of a token in the session cookie. Browsers silently drop a cookie of more than 4,096 bytes,
      * including its name and attributes.
      */
-    private static final int MOST_TOKEN_CHARS = 3_900;
+    private static final int MAX_TOKEN_CHARS = 3_900;
 
     private static final int SEE_OTHER = 303;
 
-    /** The token of a browser that has logged in. */
+    /** Returns the identity provider's token from the request's session cookie, if the browser has logged in. */
     static Optional<String> session(HttpServerRequest request) {
-        // A page of another origin must not use the console's session.
+        // Ignore the cookie in cross-origin requests, so that other pages cannot use the console's session.
         return OriginPolicy.isForeign(request)
                 ? Optional.empty()
                 : Optional.ofNullable(request.getCookie(SESSION)).map(Cookie::getValue);
@@ -122,10 +122,10 @@ public record LoginResource(Access access, LoginService service) {
         }
         service.redeem(attempt.get(), callback, code)
                 .compose(token -> access.bearer(token).map(bearer -> {
-                    if (token.length() > MOST_TOKEN_CHARS) {
+                    if (token.length() > MAX_TOKEN_CHARS) {
                         refuse(
                                 ctx,
-                                "the token has " + token.length() + " characters, and browsers keep " + MOST_TOKEN_CHARS
+                                "the token has " + token.length() + " characters, and browsers keep " + MAX_TOKEN_CHARS
                                         + "; have the log-in service name fewer groups in it");
                         return token;
                     }

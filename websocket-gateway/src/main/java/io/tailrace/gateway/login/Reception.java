@@ -27,15 +27,19 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authenticates HTTP clients by a password or a token. Browsers prompt for the password (Basic, RFC 7617) and send it with every request,
- * including WebSocket handshakes. Pages of other origins use a token, as do browsers after a login by {@link LoginResource}. If authentication
- * is off, the principal is that of the client certificate, or {@code User:ANONYMOUS}.
+ * Authenticates HTTP clients by a password or a token. Browsers prompt for the password (Basic, RFC 7617) and send it
+ * with every request, including WebSocket handshakes. Pages of other origins use a token, as do browsers after a login
+ * by {@link LoginResource}. If authentication is off, the principal is that of the client certificate, or
+ * {@code User:ANONYMOUS}.
  *
- * <p>A correct password is cached for some seconds, so a revoked one works for that long. Belongs to one event loop.
+ * <p>A verified password is cached for five seconds, so it still works for that long after it is changed. Belongs to
+ * one event loop.
  */
 public final class Reception {
 
-    /** The query parameter for a token, as EventSource cannot send custom headers. */
+    /**
+     * The query parameter that can carry a token. It exists because a browser's EventSource cannot send custom headers.
+     */
     public static final String TOKEN = "token";
 
     public static final String REVOKED = "the token was revoked";
@@ -48,11 +52,11 @@ public final class Reception {
 
     private static final String PROTOCOLS = "sec-websocket-protocol";
     private static final long TRUST_NS = TimeUnit.SECONDS.toNanos(5);
-    private static final int MOST_TRUSTED = 1_000;
+    private static final int MAX_TRUSTED = 1_000;
     private static final int UNAUTHORIZED = 401;
 
     /**
-     * The number of dots that identifies a JWT, which has a header, claims and a signature. The gateway's original
+     * A token with this many dots is a JWT, which consists of a header, claims and a signature. The gateway's original
      * token format has only one dot.
      */
     private static final int DOTS_IN_JWT = 2;
@@ -66,8 +70,8 @@ public final class Reception {
     private final Map<String, Trusted> trusted = new LinkedHashMap<>();
 
     /**
-     * The most recent identity of a client without a login. It is reused, because many clients come from the same proxy
-     * address.
+     * The identity of the last client that had no login. The object is reused if the next is equal, to save memory when
+     * many clients come through one proxy.
      */
     private @Nullable Visitor last;
 
@@ -99,7 +103,10 @@ public final class Reception {
         return visitor;
     }
 
-    /** Authenticates a request, at once if authentication is off. Missing or wrong credentials fail with a message for the client. */
+    /**
+     * Authenticates a request. It completes at once if authentication is off. For missing or wrong credentials it fails
+     * with a message for the client.
+     */
     public Future<Visitor> visitor(HttpServerRequest request) {
         String token = token(request);
         if (!minds(token)) {
@@ -131,9 +138,9 @@ public final class Reception {
     }
 
     /**
-     * Returns true if a client without credentials may still send a token in its first frame, as the browser client
-     * does. That applies to clients that name the gateway's sub-protocol or come from another origin. All others get a
-     * login challenge.
+     * Returns true if a WebSocket without credentials may be accepted, because the client can still send a token in its
+     * first frame, as the browser client does. That applies to clients that name a sub-protocol or come from another
+     * origin. Others get a 401 response.
      */
     public boolean mayTellLater(HttpServerRequest request) {
         return token(request) == null
@@ -152,8 +159,8 @@ public final class Reception {
     }
 
     /**
-     * Returns true if the client's token must be checked. If authentication is off, only JWTs and tokens with keys or
-     * data are, so that a page behaves in development as in production.
+     * Returns true if the request must be authenticated. If authentication is off, that is still so for JWTs and for
+     * tokens with key restrictions or presence data, so that a page behaves in development as in production.
      */
     public boolean minds(@Nullable String token) {
         return access.asksWho()
@@ -258,12 +265,15 @@ public final class Reception {
     private void trust(String header, KafkaPrincipal principal) {
         trusted.remove(header);
         trusted.put(header, new Trusted(principal, System.nanoTime() + TRUST_NS));
-        if (trusted.size() > MOST_TRUSTED) {
+        if (trusted.size() > MAX_TRUSTED) {
             trusted.remove(trusted.keySet().iterator().next());
         }
     }
 
-    /** Responds with 401 and the reason. A browser then prompts for a password, unless a token failed or an identity provider is configured. */
+    /**
+     * Rejects a request whose authentication has failed, normally with 401 and the reason. A browser then prompts for a
+     * password, unless it has sent a token or an identity provider is configured.
+     */
     public void refuse(HttpServerRequest request, Throwable why) {
         if (why instanceof NotReadyException) {
             Answers.error(request.response(), ErrorCode.UNAVAILABLE, String.valueOf(why.getMessage()));

@@ -30,7 +30,7 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 public record TokensResource(Access access, Revocations revocations) {
 
     private static final String PATH = "/v1/tokens";
-    private static final int MOST_BODY_BYTES = 64 * 1024;
+    private static final int MAX_BODY_BYTES = 64 * 1024;
 
     /** The maximum length of a token, which must fit into the headers of a request. */
     private static final int MAX_TOKEN_CHARS = 14_000;
@@ -42,7 +42,7 @@ public record TokensResource(Access access, Revocations revocations) {
     }
 
     private static void mount(Router router, String path, BiConsumer<RoutingContext, Visitor> handler) {
-        Body.mount(router, HttpMethod.POST, path, MOST_BODY_BYTES);
+        Body.mount(router, HttpMethod.POST, path, MAX_BODY_BYTES);
         router.post(path).handler(ctx -> {
             Visitor maker = Login.visitor(ctx);
             if (maker.token().isPresent()) {

@@ -30,22 +30,25 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Finds the newest matching records of a topic, for {@code last} and for the value of a key. Only a few searches of one topic run at a
- * time, so a mass reconnect does not delay other topics. Scans and look-ups by key wait in separate lines. Belongs to one event loop.
+ * Finds the newest matching records of a topic, for subscriptions that start with the {@code last} records, and for
+ * lookups of a key's value.
+ *
+ * <p>Only a few searches of one topic run at a time, so a mass reconnect does not delay other topics. Scans and lookups
+ * by key wait in separate queues. Belongs to one event loop.
  */
 public final class History {
 
     private static final int MAX_RUNNING_PER_TOPIC = 2;
 
     /**
-     * The time limits of a search by scanning, and of one by key index. An indexed search ends long before its limit,
-     * unless the node is overloaded.
+     * The time limit of a search that scans the log. The next constant is that of a search by key index, which ends
+     * long before its limit unless the node is overloaded.
      */
     private static final long SCAN_NS = TimeUnit.SECONDS.toNanos(3);
 
     private static final long LOOKUP_NS = TimeUnit.SECONDS.toNanos(10);
 
-    /** How long searches wait for a new index. They hold no memory meanwhile. */
+    /** How long a search waits for a key index that is still being built. It has no memory reserved meanwhile. */
     private static final long INDEX_WAIT_MS = 30_000;
 
     private static final LogSearch.Bounds MEMORY = new LogSearch.Bounds(0, 1 << 20);
@@ -56,20 +59,26 @@ public final class History {
 
     private record LineKey(Uuid topic, boolean isByKey) {}
 
-    /** The running and waiting searches of one topic. The limits on connections and subscriptions bound the queue. */
+    /**
+     * The running and the queued searches of one topic. The queue needs no limit of its own, because the limits on
+     * connections and subscriptions bound it.
+     */
     private final class Line {
         private final Queue<Promise<Void>> waiting = new ArrayDeque<>();
         private int running;
 
-        /** The number of queries for ranges that have begun. The other two fields belong to the last one. */
+        /**
+         * How many lookups of the partitions' offset ranges have begun. The next two fields hold the partitions and the
+         * result of the latest one.
+         */
         private long queries;
 
         private List<Integer> partitions = List.of();
         private Future<List<Range>> ranges = Future.succeededFuture(List.of());
 
         /**
-         * Returns the ranges of a request's partitions. Any query that began after the request arrived covers all that its client has
-         * seen, so the waiting requests share one.
+         * Returns the offset ranges of a request's partitions. Queued requests share one lookup if it began after they
+         * arrived, because it then includes every record that their clients can have seen.
          *
          * @param queriesAtArrival the value of {@link #queries} when the request arrived
          */
@@ -89,6 +98,8 @@ public final class History {
     }
 
     /**
+     * The newest matching records that a search has found.
+     *
      * @param ranges the offset ranges of the available partitions when the search began
      * @param matches oldest first. If they did not fit in memory together, none has its encoded record
      * @param older the ranges that can hold older matches
@@ -96,7 +107,11 @@ public final class History {
      */
     public record Result(List<Range> ranges, List<Match> matches, List<Range> older, boolean isPartial) {}
 
-    /** @param isWanted false if the client has gone; the search then finds nothing */
+    /**
+     * A search for the newest {@code count} matching records.
+     *
+     * @param isWanted returns false once the client has disconnected, which ends the search early
+     */
     public record Request(
             TopicImage topic, List<Integer> partitions, SearchScan scan, int count, BooleanSupplier isWanted) {}
 
@@ -105,7 +120,10 @@ public final class History {
         this.loop = loop;
     }
 
-    /** @param consumer uses the result while its memory is reserved */
+    /**
+     * Finds the newest matching records, and passes them to the consumer. The memory for the result stays reserved
+     * until the consumer's future completes.
+     */
     public Future<Void> newest(Request request, Function<Result, Future<Void>> consumer) {
         LineKey key = new LineKey(request.topic().id(), request.scan().filter().restrictsKey());
         Line line = lines.computeIfAbsent(key, first -> new Line());
@@ -161,7 +179,10 @@ public final class History {
                 .recover(noRoom -> reserve(request));
     }
 
-    /** A search in progress. If one call stops at its memory limit, the next continues where it ended. */
+    /**
+     * A search for the newest records that is in progress. It calls {@link LogSearch} repeatedly, each time from where
+     * the previous call stopped at its memory limit.
+     */
     private final class Search {
         private final Request request;
         private final List<Range> ranges;
@@ -176,7 +197,10 @@ public final class History {
             this.hits = hits;
         }
 
-        /** Searches the ranges that the index has not ruled out. Usually that is one. */
+        /**
+         * Searches the partitions in which the key index has not ruled out a match. For a lookup by key, that is
+         * usually one.
+         */
         Future<Result> start() {
             List<Range> open = new ArrayList<>();
             boolean isIndexed = true;

@@ -13,7 +13,7 @@ import java.util.Set;
  */
 public final class Pulse {
 
-    /** The number of timer ticks in which all connections are checked once. */
+    /** The number of timer ticks in one round of pings. Each connection is checked in one of them. */
     static final int TICKS = 250;
 
     private static final long NO_TIMER = -1;
@@ -24,8 +24,8 @@ public final class Pulse {
     private final long tickMs;
 
     /**
-     * The connections, grouped by the tick in which they are checked. The tick is computed from the connection, so
-     * removal needs no search.
+     * The connections, grouped by the timer tick in which they are checked. A connection's tick follows from its
+     * identity hash, so it can be removed without a search.
      */
     private final List<Set<Pulsed>> rounds = new ArrayList<>(TICKS);
 
@@ -70,18 +70,25 @@ public final class Pulse {
         }
     }
 
-    /** Checks the connections of the next tick. One round of ticks covers all of them. */
+    /** Checks the connections that belong to the next timer tick. */
     void tick(long nowMs) {
         tick = (tick + 1) % TICKS;
         List.copyOf(rounds.get(tick)).forEach(connection -> connection.pulse(nowMs));
     }
 
-    /** Whether the timer runs, which costs CPU. */
+    /**
+     * Returns true while the ping timer is running. It stops when there are no connections, so that an idle node uses
+     * no CPU for it.
+     */
     boolean isRunning() {
         return timer != NO_TIMER;
     }
 
-    /** @param spreadMs the time over which the clients' reconnects are spread */
+    /**
+     * Asks all clients to reconnect, and closes their connections.
+     *
+     * @param spreadMs the time over which the reconnects are spread
+     */
     public void drain(long spreadMs) {
         List<Pulsed> all = rounds.stream().flatMap(Set::stream).toList();
         for (int i = 0; i < all.size(); i++) {

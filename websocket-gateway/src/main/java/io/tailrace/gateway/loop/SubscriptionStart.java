@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens subscriptions that begin with the newest records. It searches backwards from the log's end at the time of the subscription. The
- * subscription continues at that end, so no record is missing or repeated.
+ * Opens subscriptions that begin with the topic's last N records. It searches backwards from the current end of the
+ * log, and the subscription then continues from that end, so no record is missing or repeated.
  */
 public final class SubscriptionStart {
 
@@ -33,7 +33,7 @@ public final class SubscriptionStart {
 
     private SubscriptionStart() {}
 
-    /** Opens a subscription with any kind of start. */
+    /** Opens a subscription. If it asks for the last N records, these are searched first. */
     public static void open(
             Shared shared, TopicImage topic, List<Integer> partitions, View view, From from, SubscriptionHost host) {
         if (!(from instanceof From.Last last)) {
@@ -69,8 +69,8 @@ public final class SubscriptionStart {
             starts.put(match.partition(), new StartPoint.At(Position.at(match.offset())));
             Buffer body = match.json();
             if (body != null && !view.showsBatches()) {
-                // After a partition's last match, continue at the end of the searched range, because no record in
-                // between matches.
+                // Let the partition's last match carry the end of the searched range as its next position, because no
+                // record in between matches.
                 Position next = Position.at(ends.getOrDefault(match.partition(), match.offset() + 1));
                 Position at = Position.at(match.offset());
                 ends.put(match.partition(), match.offset());

@@ -24,9 +24,9 @@ public record TopicFinder(MetadataView metadata) {
     private static final short METADATA_VERSION = 12;
 
     /**
-     * A topic, or the reason why the client gets none.
+     * The result of a lookup: the topic, or the error if {@code topic} is null.
      *
-     * @param reason overrides the error's usual text
+     * @param reason replaces the error's standard message
      */
     public record Found(@Nullable TopicImage topic, ErrorCode error, @Nullable String reason) {
 
@@ -45,9 +45,10 @@ public record TopicFinder(MetadataView metadata) {
     }
 
     /**
-     * A topic to write to. Like for Kafka's producers, a missing one is created if {@code auto.create.topics.enable} and the visitor's rights allow it. A token never creates topics.
+     * Looks up a topic to write to. As for Kafka's producers, a missing topic is created if
+     * {@code auto.create.topics.enable} and the client's permissions allow it. A token never creates topics.
      *
-     * @return complete at once unless a topic is created; never fails
+     * @return a future that never fails, and is already complete unless a topic must be created
      */
     public Future<Found> findOrCreate(String name, Visitor visitor, KafkaApis apis) {
         Found found = find(name, visitor, AclOperation.WRITE);

@@ -13,10 +13,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of all presence rooms, and the nodes to which they are connected. A client that reconnects to another
- * node is briefly at both, so it does not leave its room.
+ * Tracks which subscribers are present in each room (a topic, or one key of it), and to which nodes they are connected.
+ * A client that reconnects to another node is briefly listed at both, so it never appears to leave.
  *
- * <p>Pure; not thread-safe.
+ * <p>It does no I/O, and is not thread-safe.
  */
 final class Attendance {
 
@@ -35,7 +35,10 @@ final class Attendance {
         }
     }
 
-    /** Adds a member at a node. A known member keeps its place and arrival time, and gets the new data. */
+    /**
+     * Records that a member is connected to a node. If the member is already known, it keeps its position in the list
+     * and its arrival time, and only its data is updated.
+     */
     void add(int node, Member member) {
         Seat seat = seats.get(member.id());
         if (seat == null) {
@@ -58,7 +61,10 @@ final class Attendance {
         atNode.computeIfAbsent(node, it -> new LinkedHashSet<>()).add(member.id());
     }
 
-    /** Removes a member from a node. It leaves its room if it is at no other node. */
+    /**
+     * Records that a member has disconnected from a node. It leaves its room unless it is also connected to another
+     * node.
+     */
     void remove(int node, String id) {
         Set<String> here = atNode.get(node);
         Seat seat = seats.get(id);
@@ -90,12 +96,12 @@ final class Attendance {
         changed.add(room.whole());
     }
 
-    /** The ids of the members at a node. */
+    /** Returns the ids of the members that are connected to a node. */
     Set<String> at(int node) {
         return Set.copyOf(atNode.getOrDefault(node, Set.of()));
     }
 
-    /** Nodes with members. */
+    /** Returns the nodes to which any members are connected. */
     Set<Integer> nodes() {
         return Set.copyOf(atNode.keySet());
     }
@@ -113,7 +119,11 @@ final class Attendance {
         return taken;
     }
 
-    /** @param most the maximum number of members in the list */
+    /**
+     * Returns the members of a room, in order of arrival.
+     *
+     * @param most the maximum number of members in the list
+     */
     MemberList list(Room room, int most) {
         Map<String, Seat> members = rooms.getOrDefault(room, Map.of());
         List<Member> first = new ArrayList<>(Math.min(most, members.size()));

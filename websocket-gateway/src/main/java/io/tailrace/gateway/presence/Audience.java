@@ -47,7 +47,7 @@ public final class Audience {
                 .consumer(Addresses.audience(nodeId), message -> message.reply(report())));
     }
 
-    /** WebSockets or event streams were opened, or closed if the number is negative. */
+    /** Adjusts the number of open WebSockets and event streams; {@code change} is negative when some have closed. */
     public void connections(int change) {
         connections.add(change);
     }

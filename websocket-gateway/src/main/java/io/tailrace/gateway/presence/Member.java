@@ -2,7 +2,7 @@
 package io.tailrace.gateway.presence;
 
 /**
- * A subscriber that other subscribers can see.
+ * A subscriber that appears in a presence list.
  *
  * @param id stays the same if the client reconnects within seconds, to any node
  * @param room the room of the topic, or of the only key that it subscribed to
@@ -12,8 +12,8 @@ package io.tailrace.gateway.presence;
  */
 public record Member(String id, Room room, String user, String name, String data, long sinceMs) {
 
-    /** The heap of a member's objects, without their texts. */
-    private static final int AROUND_BYTES = 500;
+    /** The estimated heap that one member takes, apart from its strings. */
+    private static final int OVERHEAD_BYTES = 500;
 
     Member since(long earlierMs) {
         return new Member(id, room, user, name, data, earlierMs);
@@ -21,7 +21,7 @@ public record Member(String id, Room room, String user, String name, String data
 
     /** Returns the estimated heap size. */
     int heapBytes() {
-        return AROUND_BYTES
+        return OVERHEAD_BYTES
                 + id.length()
                 + user.length()
                 + name.length()

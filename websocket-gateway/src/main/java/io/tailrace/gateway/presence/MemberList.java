@@ -8,10 +8,13 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A snapshot of a room: its first members in order of arrival, and the number of others. Immutable. */
+/**
+ * An immutable snapshot of a presence list: the first members of a room in order of arrival, and the number of further
+ * ones.
+ */
 public final class MemberList {
 
-    /** The maximum number of members in a list for a page. */
+    /** The maximum number of members in a presence list that is sent to a browser. */
     public static final int LISTED = 250;
 
     public static final MemberList EMPTY = new MemberList(List.of(), 0);
@@ -19,7 +22,10 @@ public final class MemberList {
     private final List<Member> members;
     private final int more;
 
-    /** The last computed changes, as most watchers of a room have the same earlier list. */
+    /**
+     * Caches the result of the last call of {@link #since}, because most watchers of a room ask for the changes from
+     * the same earlier list.
+     */
     private volatile @Nullable Changes last;
 
     MemberList(List<Member> members, int more) {
@@ -28,9 +34,9 @@ public final class MemberList {
     }
 
     /**
-     * The difference between two lists. Changed members count as joined.
+     * The difference between two presence lists. A member whose data has changed counts as joined.
      *
-     * @param left member ids
+     * @param left the ids of the members that have left
      */
     public record Changes(MemberList before, List<Member> joined, List<String> left) {
 
@@ -43,7 +49,7 @@ public final class MemberList {
         return members;
     }
 
-    /** Members that are not listed. */
+    /** Returns the number of members in the room beyond those that are listed. */
     public int more() {
         return more;
     }

@@ -13,10 +13,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Sends the changes of this node's members to one other node, one message at a time. Belongs to one event loop. */
+/**
+ * Sends the changes of this node's presence members to one other node, with one message in flight at a time. Belongs to
+ * one event loop.
+ */
 final class PeerLink {
 
-    /** Maximum members per message: at most half a MiB, and usually far less. */
+    /** The maximum number of members in one message, which keeps it below half a MiB. */
     private static final int AT_ONCE = 200;
 
     private final Function<String, @Nullable Member> members;
@@ -41,7 +44,7 @@ final class PeerLink {
         this.ask = ask;
     }
 
-    /** A member came, changed or left. */
+    /** Sends the other node an update about a member that has joined, changed or left. */
     void changed(String id) {
         if (!run.isEmpty()) {
             changed.add(id);
@@ -49,7 +52,10 @@ final class PeerLink {
         }
     }
 
-    /** Sends a heartbeat, and resends all members if necessary. */
+    /**
+     * Sends a heartbeat to the other node. If that node's state is unknown, as at first or after a failure, this begins
+     * a full resend of all members.
+     */
     void beat() {
         if (!busy) {
             if (run.isEmpty()) {
@@ -99,8 +105,8 @@ final class PeerLink {
             run = "";
             changed.clear();
             if (answer.succeeded()) {
-                // The other node has lost our members, so resend all at once. After a failure, the next heartbeat does
-                // that.
+                // The other node has replied that it lacks our members, so resend them all now. If the request has
+                // failed instead, the next heartbeat does that.
                 beat();
             }
         });

@@ -9,14 +9,17 @@ import java.util.HashSet;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
 
-/** Applies the member changes that another node's {@link PeerLink} sends. Belongs to one event loop. */
+/** Applies the presence updates that another node's {@link PeerLink} sends. Belongs to one event loop. */
 final class PeerMembers {
 
     private final Attendance attendance;
     private final int node;
     private String run = "";
 
-    /** The members from before a full resend. They leave unless the node sends them again. */
+    /**
+     * During a full resend, the other node's previous members that it has not sent again yet. Those that remain at the
+     * end are removed.
+     */
     private Set<String> before = new HashSet<>();
 
     private long heardMs;

@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The members of the whole cluster, for all event loops of this node. Each node sends its own members to every other
- * one, so any node answers for all. Thread-safe.
+ * The presence lists of the whole cluster, which all event loops of this node share. Each node sends its own members to
+ * every other one, so each has the complete lists. Thread-safe.
  *
  * <p>A node has at most one message in flight to each other node. Changes in the meantime go into the next message,
  * which omits members that have joined and left again. After a failure the node sends all of its members again.
@@ -35,18 +35,27 @@ public final class Presence implements Shareable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Presence.class);
 
-    /** How long a member stays listed after its connection or its node has failed, as most reconnect. */
+    /**
+     * How long a member stays in the presence list after its connection or its node has failed, because most clients
+     * reconnect.
+     */
     static final long GRACE_MS = 5_000;
 
     /** How often a node with members sends a heartbeat and retries failed messages. */
     private static final long BEAT_MS = 5_000;
 
-    /** The members of a node leave after this time without a message, even if the node counts as alive. */
+    /**
+     * If no message arrives from a node for this long, its members are removed, even if the cluster's metadata lists
+     * the node as alive.
+     */
     private static final long SILENCE_MS = 3 * BEAT_MS + 1_000;
 
     private static final long ANSWER_MS = 5_000;
 
-    /** Changes are batched for this long, and for longer in rooms with many watchers. */
+    /**
+     * How long changes of a presence list are collected before its watchers are notified. Rooms with many watchers use
+     * the longer delay below.
+     */
     private static final long PACE_MS = 100;
 
     private static final long SLOW_PACE_MS = 1_000;
@@ -55,7 +64,7 @@ public final class Presence implements Shareable {
     /** The number of watchers that are notified before other tasks of the event loop may run. */
     private static final int AT_ONCE = 128;
 
-    private static final long MOST_HEAP_BYTES =
+    private static final long MAX_HEAP_BYTES =
             Math.max(8L << 20, Runtime.getRuntime().maxMemory() / 8);
 
     private final Vertx vertx;
@@ -68,22 +77,28 @@ public final class Presence implements Shareable {
     private final Map<Integer, PeerMembers> peers = new HashMap<>();
     private final Map<Room, Watched> watched = new HashMap<>();
 
-    /** Nodes that are away. Their members leave soon, unless the node comes back. */
+    /**
+     * The nodes that have gone offline and are in their grace period. Their members are removed when it ends, unless
+     * the node is back.
+     */
     private final Set<Integer> missed = new HashSet<>();
 
     private final AtomicBoolean looks = new AtomicBoolean();
     private volatile long heapBytes;
     private boolean beats;
 
-    /** A member of this node, with the number of its subscriptions. */
+    /** The state of a presence member that is connected to this node. {@code times} counts its open subscriptions. */
     private static final class Own {
         private int times;
 
-        /** Counts how often the member has left, so that only the latest grace period removes it. */
+        /**
+         * Counts how often the member has disconnected. A grace-period timer removes the member only if this has not
+         * changed, so the timer of an earlier disconnect has no effect.
+         */
         private int left;
     }
 
-    /** Watchers of one room, by event loop. */
+    /** The listeners for changes of one room's presence list, grouped by event loop. */
     private static final class Watched {
         private final Map<Context, Set<Consumer<MemberList>>> watchers = new HashMap<>();
         private boolean due;
@@ -118,9 +133,9 @@ public final class Presence implements Shareable {
                 .computeIfAbsent(nodeId, it -> new Presence(vertx, nodeId, metadata));
     }
 
-    /** Whether there is no memory for further members. */
+    /** Returns true if the presence lists have reached their memory limit, so that no further member may be added. */
     public boolean isFull() {
-        return heapBytes > MOST_HEAP_BYTES;
+        return heapBytes > MAX_HEAP_BYTES;
     }
 
     /** Adds a member. Each call needs a matching {@link #leave}. */
@@ -142,7 +157,12 @@ public final class Presence implements Shareable {
         });
     }
 
-    /** @param forGood whether the client has announced that it leaves; otherwise it may reconnect */
+    /**
+     * Removes one subscription of a member. After the last one, the member leaves the presence list.
+     *
+     * @param forGood true if the client has said goodbye, so that it leaves at once; otherwise it stays for a grace
+     *     period, in case it reconnects
+     */
     public void leave(String id, boolean forGood) {
         context.runOnContext(here -> {
             Own it = own.get(id);
@@ -177,7 +197,10 @@ public final class Presence implements Shareable {
         return answer.future();
     }
 
-    /** Calls the watcher on its context: soon, and after changes. */
+    /**
+     * Registers a watcher of a room's presence list. It is called on the caller's context, first with the current list
+     * and then after changes.
+     */
     public void watch(Room room, Context caller, Consumer<MemberList> watcher) {
         context.runOnContext(here -> {
             watched.computeIfAbsent(room, it -> new Watched())
@@ -189,7 +212,7 @@ public final class Presence implements Shareable {
         });
     }
 
-    /** Removes a watcher. It may still be called once more. */
+    /** Unregisters a watcher. A notification that is already queued may still reach it. */
     public void unwatch(Room room, Context caller, Consumer<MemberList> watcher) {
         context.runOnContext(here -> {
             Watched it = watched.get(room);
@@ -209,7 +232,7 @@ public final class Presence implements Shareable {
         publish();
     }
 
-    /** Gives watchers the new lists of the rooms that changed. */
+    /** Schedules the notification of the watchers of all rooms whose members have changed. */
     private void publish() {
         heapBytes = attendance.heapBytes();
         for (Room room : attendance.takeChanged()) {
@@ -258,7 +281,10 @@ public final class Presence implements Shareable {
         return broker == null || broker.fenced();
     }
 
-    /** Handles a change of the cluster's nodes. */
+    /**
+     * Handles a change of the cluster's metadata: connects to new nodes, and starts the grace period for the members of
+     * nodes that have gone offline.
+     */
     private void look() {
         if (!attendance.isEmpty()) {
             meetPeers();
@@ -281,7 +307,10 @@ public final class Presence implements Shareable {
         publish();
     }
 
-    /** Keeps a link to each live node. A node that returns gets all members again. */
+    /**
+     * Keeps a {@link PeerLink} to each live node. A node that comes back gets a new link, and so a full resend of this
+     * node's members.
+     */
     private void meetPeers() {
         links.keySet().removeIf(this::isAway);
         if (!own.isEmpty()) {

@@ -24,25 +24,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes signals, such as typing and cursors, to the listeners of a room on all nodes. Nothing is stored, and signals are dropped when a
- * queue is full. Thread-safe.
+ * Passes signals, which are transient messages such as typing indicators and cursor positions, to the listeners of a
+ * room on all nodes. Nothing is stored, and signals are dropped when a queue is full. Thread-safe.
  */
 public final class Signals {
 
     private static final Logger LOG = LoggerFactory.getLogger(Signals.class);
 
-    /** The maximum number of deliveries that wait for one event loop, and of messages in flight to one other node. */
+    /**
+     * The maximum number of signal deliveries that are queued on this node, and of signals in flight to each other
+     * node. Further signals are dropped.
+     */
     private static final int MAX_IN_FLIGHT = 4096;
 
     private static final long TIMEOUT_MS = 2_000;
 
     /**
+     * A transient message to the subscribers of a room.
+     *
      * @param user the verified sender; empty without a login
      * @param data a JSON object
      */
     public record Signal(Room room, String user, String data) {}
 
-    /** @param owner the connection, which does not get its own signals */
+    /**
+     * A receiver of signals.
+     *
+     * @param owner the receiver's connection; signals that it has sent itself are not delivered to it
+     */
     public record Listener(Context context, Object owner, Consumer<Signal> consumer) {}
 
     private final Vertx vertx;
@@ -67,7 +76,7 @@ public final class Signals {
         });
     }
 
-    /** Removes a listener. It may still be called once more. */
+    /** Unregisters a listener. A signal that is already queued may still reach it. */
     public void remove(Room room, Listener listener) {
         listeners.computeIfPresent(room, (it, all) -> all.remove(listener) && all.isEmpty() ? null : all);
     }

@@ -8,10 +8,13 @@ import io.tailrace.schemas.registry.RegistryResponse;
 import io.tailrace.schemas.registry.SchemaLookup;
 import io.vertx.core.Future;
 
-/** The schema registry of this node. Any thread. */
+/** The schema registry of this node. Thread-safe. */
 public interface SchemaRegistry extends SchemaLookup {
 
-    /** Handles a request with the visitor's rights. Completes on the caller's context; a rejected request fails with a {@link RegistryException}. */
+    /**
+     * Handles a registry request with the client's permissions. Completes on the caller's context; a rejected request
+     * fails with a {@link RegistryException}.
+     */
     Future<RegistryResponse> answer(RegistryRequest request, Visitor visitor);
 
     /** Estimates the heap that a request and its response take. */

@@ -23,18 +23,18 @@ import java.util.Map;
 record AdminResource(Shared shared, AdminRoutes routes) {
 
     /** The maximum size of a request body, which is enough for a topic with a thousand settings. */
-    private static final int MOST_BODY_BYTES = 256 * 1024;
+    private static final int MAX_BODY_BYTES = 256 * 1024;
 
     void mount(Router router) {
         for (AdminRoute route : routes.table()) {
             String path = route.path().replace("{", ":").replace("}", "");
             router.route(HttpMethod.valueOf(route.method()), path)
-                    .handler(TimeoutHandler.create(route.patienceMs(), 504));
+                    .handler(TimeoutHandler.create(route.timeoutMs(), 504));
             if (route.method().equals(HttpMethod.GET.name())) {
                 Answers.get(router, path).handler(ctx -> read(ctx, route));
             } else {
                 HttpMethod method = HttpMethod.valueOf(route.method());
-                Body.mount(router, method, path, MOST_BODY_BYTES);
+                Body.mount(router, method, path, MAX_BODY_BYTES);
                 router.route(method, path).handler(ctx -> change(ctx, route));
             }
         }

@@ -23,12 +23,12 @@ import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the files of src/main/web from memory: the console and the browser client. The first request reads and compresses them, once
- * for the whole process, so a start does not pay for them.
+ * Serves the files of src/main/web from memory: the console and the browser client. The first request reads and
+ * compresses them, once for the whole process, so that they do not slow down the start of the node.
  *
- * <p>The page loads its scripts and styles from {@code /console/VERSION/}, where the version is a hash of all files. Browsers cache those
- * permanently and revalidate only the page, so a new broker never gets an old console. Files at their plain addresses are revalidated each
- * time.
+ * <p>The page loads its scripts and styles from {@code /console/VERSION/}, where the version is a hash of all files.
+ * Browsers cache those permanently and revalidate only the page, so a new broker never gets an old console. Files at
+ * their plain addresses are revalidated each time.
  */
 public final class Assets {
 
@@ -94,9 +94,9 @@ public final class Assets {
             "values.js");
 
     /** The cache-control value for files whose URL contains the version, and which therefore never change. */
-    private static final String FOR_GOOD = "max-age=31536000, immutable";
+    private static final String CACHE_FOREVER = "max-age=31536000, immutable";
 
-    private static final String ASK_AGAIN = "no-cache";
+    private static final String REVALIDATE = "no-cache";
 
     /** The files of the browser client. */
     private static final List<String> CLIENT = List.of(
@@ -118,7 +118,7 @@ public final class Assets {
 
     private static volatile @Nullable Contents loaded;
 
-    /** Loads the files now, not at the first request; blocks. */
+    /** Loads the files immediately instead of at the first request. This method blocks. */
     public static Assets load() throws IOException {
         contents();
         return new Assets();
@@ -212,7 +212,10 @@ public final class Assets {
         }
     }
 
-    /** Serves all other files. */
+    /**
+     * Adds the routes of the console's files and of the API descriptions. {@link #mountForPages} adds those of the
+     * browser client.
+     */
     void mount(Router router) {
         Answers.get(router, "/console/:file").handler(ctx -> serve(ctx, "/console/" + ctx.pathParam("file")));
         Answers.get(router, "/console/:version/*").handler(ctx -> {
@@ -228,8 +231,9 @@ public final class Assets {
     }
 
     /**
-     * Serves a file. If the URL names another version, as after another node has served the page, the browser gets this
-     * node's file and must revalidate it.
+     * Serves a file, which browsers may cache permanently if the URL contains this node's version of the files. The URL
+     * can contain another version if another node served the page. Then the browser gets this node's file, but must
+     * revalidate it at each use.
      */
     private static void serve(RoutingContext ctx, String path) {
         Contents contents = loaded;
@@ -244,7 +248,7 @@ public final class Assets {
         if (asset == null) {
             ctx.next();
         } else {
-            send(ctx, asset, contents.version.equals(ctx.pathParam("version")) ? FOR_GOOD : ASK_AGAIN);
+            send(ctx, asset, contents.version.equals(ctx.pathParam("version")) ? CACHE_FOREVER : REVALIDATE);
         }
     }
 

@@ -48,10 +48,10 @@ final class EventStream implements Outlet, Pulsed {
     private static final int PIECE_BYTES = 64 * 1024;
 
     /**
-     * The number of periodic checks without progress after which the client is disconnected, because its pending
-     * records hold memory. It resumes from its last event id.
+     * The client is disconnected after this many consecutive keep-alive intervals in which it accepted no bytes,
+     * because its unsent records occupy memory. It then resumes from its last event id.
      */
-    private static final int MOST_IDLE_PULSES = 3;
+    private static final int MAX_IDLE_PULSES = 3;
 
     /**
      * The keep-alive: a comment line of server-sent events. It has no blank line after it, which some readers would
@@ -72,16 +72,21 @@ final class EventStream implements Outlet, Pulsed {
     private final SubscriptionHost host;
     private final Map<Integer, ResumeToken.Mark> marks = new TreeMap<>();
 
-    /** The pending output. Records are references to shared bytes, so a large record for many readers is in memory once. */
+    /**
+     * The output that has not been written to the response yet. Records are references to shared bytes, so a large
+     * record for many readers is in memory only once.
+     */
     private final Deque<Buffer> unwritten = new ArrayDeque<>(2);
 
     /** The bytes of the first pending buffer that are already written. */
     private int written;
 
-    /** The number of consecutive periodic checks that found pending records and no progress. */
+    /**
+     * The number of consecutive keep-alive intervals in which output was pending and the client accepted none of it.
+     */
     private int idlePulses;
 
-    /** Whether the stream ends after the pending output. */
+    /** Whether the response must be ended as soon as the pending output is written. */
     private boolean ending;
 
     private boolean isClosed;
@@ -106,12 +111,16 @@ final class EventStream implements Outlet, Pulsed {
                 shared.loop(), topic, view, pace, new Credit(Credit.UNLIMITED, Credit.UNLIMITED), this);
     }
 
-    /** @param whole whether the stream includes partitions that are added later */
+    /**
+     * Sets the response headers and opens the subscription.
+     *
+     * @param whole whether the client subscribes to the whole topic, including partitions that are added later
+     */
     void start(From from, List<Integer> partitions, boolean whole) {
         response.setWriteQueueMaxSize(WRITE_QUEUE_BYTES);
         response.drainHandler(drained -> onDrained());
         response.closeHandler(closed -> onClosed());
-        // A failure closes the connection, and needs no further handling.
+        // An exception closes the connection, and the close handler cleans up.
         response.exceptionHandler(failure -> {});
         response.putHeader("content-type", "text/event-stream")
                 .putHeader("cache-control", "no-store")
@@ -162,7 +171,8 @@ final class EventStream implements Outlet, Pulsed {
     public void opened(Map<Integer, Position> positions) {
         positions.forEach((partition, position) -> marks.put(partition, new ResumeToken.Mark(partition, position, -1)));
         JsonObject topic = new JsonObject().put("topicId", topicId.toString());
-        // Also sends the event under its old name, which clashes with EventSource's own "open" event.
+        // Older clients expect this information in an event named "open". It was renamed to "begin", because "open"
+        // clashes with EventSource's own event.
         event("open", topic);
         member.ifPresent(it -> topic.put("member", it.id()));
         if (older != null) {
@@ -218,11 +228,11 @@ final class EventStream implements Outlet, Pulsed {
     @Override
     public void pulse(long nowMs) {
         if (visitor.isOver(nowMs)) {
-            drain(0); // a reconnect with the expired token gets the error
+            drain(0); // The token has expired. End the stream; the client gets the error when it reconnects.
         } else if (!isFull()) {
             write(COMMENT);
             host.reportPositions();
-        } else if (!unwritten.isEmpty() && ++idlePulses > MOST_IDLE_PULSES) {
+        } else if (!unwritten.isEmpty() && ++idlePulses > MAX_IDLE_PULSES) {
             response.reset().onFailure(lost -> {});
         }
     }
@@ -230,7 +240,7 @@ final class EventStream implements Outlet, Pulsed {
     @Override
     public void recheck() {
         if (shared.reception().isRevoked(visitor)) {
-            drain(0); // a reconnect with the revoked token gets the error
+            drain(0); // End the stream; the client gets the error when it reconnects with the revoked token.
         }
     }
 

@@ -37,7 +37,10 @@ record HealthResource(Shared shared, Supplier<Future<List<String>>> troubles) {
         });
     }
 
-    /** How many replicas of a node are out of sync, without those that a reassignment is still adding. */
+    /**
+     * Returns how many replicas of a node are out of sync. Replicas that a reassignment is still adding are not
+     * counted.
+     */
     static long outOfSync(ClusterImage image, int nodeId) {
         return image.topics().values().stream()
                 .flatMap(topic -> topic.partitions().stream())

@@ -45,7 +45,11 @@ import java.util.Set;
  */
 public final class HttpSite {
 
-    /** The site's access rules and optional routes. */
+    /**
+     * The access rules of the HTTP port.
+     *
+     * @param developmentTopic the topic that {@code GET /rest/api/producerMsg} writes to; empty to disable that route
+     */
     public record Rules(Access access, OriginPolicy origins, Optional<String> developmentTopic) {}
 
     private HttpSite() {}
@@ -93,8 +97,9 @@ public final class HttpSite {
     }
 
     /**
-     * Explains a WebSocket request that lost its upgrade headers, as behind nginx's defaults. It runs first, as other handlers would report a
-     * misleading cause.
+     * Responds with 426 to a plain HTTP request at a WebSocket path. That happens when a proxy, such as nginx by
+     * default, removes the upgrade headers. This handler runs before the origin and login checks, whose errors would be
+     * misleading.
      */
     private static void needsUpgrade(RoutingContext ctx) {
         if (ctx.request().version() != HttpVersion.HTTP_2) {

@@ -5,10 +5,10 @@ import io.tailrace.protocol.text.EditDistance;
 import java.util.Collection;
 import java.util.Optional;
 
-/** Finds the known name that an unknown one probably stands for. */
+/** Finds the known name that is most likely meant by a misspelled one, for "did you mean" messages. */
 final class Misspelling {
 
-    /** One wrong letter is allowed for each four of the known name. */
+    /** A name counts as a misspelling of a known name if it has at most one wrong letter per this many letters. */
     private static final int LETTERS_PER_MISTAKE = 4;
 
     private Misspelling() {}

@@ -17,10 +17,16 @@ import io.vertx.ext.web.RoutingContext;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** {@code /v1/topics/:topic/presence}: the subscribers that are present, at any node; with {@code key}, those of this key. */
+/**
+ * {@code GET /v1/topics/:topic/presence}: lists the subscribers of a topic that have announced their presence, on all
+ * nodes. The query parameter {@code key} limits the list to the subscribers of one record key.
+ */
 record PresenceResource(Shared shared) {
 
-    /** The heap for a full list in which every member has the maximum of data. */
+    /**
+     * The heap memory to reserve for one response. It is enough for the longest member list, even if every member has
+     * the largest allowed data.
+     */
     private static final long HEAP_BYTES = 2 << 20;
 
     void mount(Router router) {

@@ -46,7 +46,10 @@ import java.util.UUID;
 import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /v1/topics/:topic/records}: GET streams them as server-sent events, or lists some; POST writes some. */
+/**
+ * {@code /v1/topics/:topic/records}: GET streams a topic's records as server-sent events, or returns a finite list of
+ * them. POST writes records to the topic.
+ */
 final class RecordsResource {
 
     private static final String PATH = "/v1/topics/:topic/records";
@@ -74,11 +77,15 @@ final class RecordsResource {
         this.shared = shared;
     }
 
-    /** @param developmentTopic where {@code GET /rest/api/producerMsg} writes */
+    /**
+     * Adds the routes for reading and writing records.
+     *
+     * @param developmentTopic the topic that {@code GET /rest/api/producerMsg} writes to; empty to disable that route
+     */
     void mount(Router router, Optional<String> developmentTopic) {
         router.get(PATH).handler(ctx -> get(ctx, ctx.pathParam("topic")));
         router.head(PATH).handler(ctx -> {
-            // A HEAD request gets the stream's headers at once.
+            // A HEAD request gets only the headers of the stream; no subscription is opened.
             ctx.response().putHeader("content-type", "text/event-stream").end().onFailure(lost -> {});
         });
         router.post(PATH).handler(HttpMemory::takeForBody);
@@ -146,7 +153,10 @@ final class RecordsResource {
                 .start(from, partitions, asked.isEmpty());
     }
 
-    /** Returns a finite list: the last records, or the first ones from a position. */
+    /**
+     * Responds with a finite list of records instead of a stream: the newest records ({@code last}), or the first
+     * records from a start position ({@code limit}).
+     */
     private void list(RoutingContext ctx, TopicImage topic, List<Integer> partitions, MultiMap parameters, From from) {
         boolean fromStart = !(from instanceof From.Everywhere it && it.start() instanceof StartPoint.Latest);
         if (!(from instanceof From.Everywhere start)
@@ -155,7 +165,7 @@ final class RecordsResource {
             throw BadFrameException.of(
                     "last and limit go with partition, filter and preview; limit also with from and timestamp");
         }
-        ClientFrames.filter(parameters.get("filter")); // throws if the filter is invalid
+        ClientFrames.filter(parameters.get("filter")); // Only validates the filter; throws if it is invalid.
         JsonObject wish = new JsonObject()
                 .put("decode", decodes(parameters))
                 .put("order", fromStart ? "oldest" : "newest")
@@ -200,7 +210,11 @@ final class RecordsResource {
                 everyMs == null ? OptionalLong.empty() : OptionalLong.of(number("everyMs", everyMs)));
     }
 
-    /** Browsers send the last event id as a header when they reconnect. Pages with their own reader can send it in the query. */
+    /**
+     * Returns where the stream starts. The id of the last received event takes precedence: browsers send it as a header
+     * when they reconnect, and other clients can send it in the query. Otherwise the parameter {@code timestamp} or
+     * {@code from} applies.
+     */
     private static From from(@Nullable String header, MultiMap parameters) {
         String last = header == null || header.isEmpty() ? parameters.get("lastEventId") : header;
         if (last != null && !last.isEmpty()) {
@@ -214,7 +228,10 @@ final class RecordsResource {
         return ClientFrames.fromText(from == null ? "latest" : from);
     }
 
-    /** Milliseconds since 1970, or a time like 2026-12-22T12:00:00Z; without a zone it is UTC. */
+    /**
+     * Parses a timestamp, given as milliseconds since 1970 or in a form like 2026-12-22T12:00:00Z. A time without a
+     * zone is UTC.
+     */
     private static long time(String text) {
         if (text.matches("\\d{1,15}")) {
             return Long.parseLong(text);
@@ -238,7 +255,7 @@ final class RecordsResource {
         return Long.parseLong(text);
     }
 
-    /** For development: writes a record with the given value. */
+    /** Writes one record whose value is the query parameter {@code message}. This route is only for development. */
     private void produce(RoutingContext ctx, String name) {
         String message = ctx.queryParams().get("message");
         if (message == null) {
@@ -260,7 +277,10 @@ final class RecordsResource {
         }
     }
 
-    /** Counts the records, unless the user is above its rate limit; then it responds with 429. */
+    /**
+     * Charges the records to the user's rate limit and returns true. If the user has already exceeded the limit, it
+     * responds with 429 and returns false.
+     */
     private boolean isWithinRate(RoutingContext ctx, int records) {
         UserRates rates = shared.loop().users().rates();
         long waitMs = rates.charge(Login.visitor(ctx), 0, System.nanoTime());
@@ -276,7 +296,9 @@ final class RecordsResource {
         return true;
     }
 
-    /** Whether the client may write all records. If not, it responds with the reason. */
+    /**
+     * Returns true if the client may write all these records. Otherwise it responds with the reason and returns false.
+     */
     private static boolean mayWrite(RoutingContext ctx, String name, List<NewRecord> records) {
         for (NewRecord record : records) {
             String refusal = Login.visitor(ctx).refusalToWrite(record, name);
@@ -297,7 +319,8 @@ final class RecordsResource {
         new RecordEncoder(TopicSchemas.of(shared.registry(), topic, Login.visitor(ctx)))
                 .encode(records)
                 .onSuccess(encoded -> {
-                    // Check again after encoding, because a token restricts the keys in their stored form.
+                    // Check the permission again, because a token's restriction of keys applies to the encoded keys, as
+                    // they are stored.
                     if (mayWrite(ctx, name, encoded)) {
                         write(ctx, name, found, encoded);
                     }

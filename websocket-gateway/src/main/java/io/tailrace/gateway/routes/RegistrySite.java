@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Carries the schema registry's API over HTTP, on one event loop. It has its own router, because clients need Confluent's error body for every failure. */
+/**
+ * Serves the schema registry's HTTP API on one event loop. It has its own router, because clients expect every failure
+ * in the error format of Confluent's registry.
+ */
 public final class RegistrySite {
 
     private static final Logger LOG = LoggerFactory.getLogger(RegistrySite.class);
@@ -101,7 +104,10 @@ public final class RegistrySite {
         return BodyHandler.create(false).setBodyLimit(MAX_BODY_BYTES);
     }
 
-    /** The registry counts as administration: pages of other local servers may not use it. */
+    /**
+     * Checks the request's origin with the stricter rules of the admin API. So a page that another server on localhost
+     * has served cannot use the registry.
+     */
     private void checkOrigin(RoutingContext ctx) {
         rules.origins()
                 .refusal(ctx.request())
@@ -109,7 +115,10 @@ public final class RegistrySite {
                 .ifPresentOrElse(why -> ctx.fail(RegistryError.FORBIDDEN.because(why)), ctx::next);
     }
 
-    /** Adds the CORS headers. Only configured origins get this far. */
+    /**
+     * Adds the CORS headers for a cross-origin request. {@link #checkOrigin} has already rejected origins that are not
+     * configured.
+     */
     private static void allowOrigin(RoutingContext ctx) {
         if (!OriginPolicy.isForeign(ctx.request())) {
             ctx.next();
@@ -136,7 +145,10 @@ public final class RegistrySite {
         });
     }
 
-    /** Checks the content type, as pages of other origins can send forms and plain text without a preflight request. */
+    /**
+     * Checks the content type and reserves memory for the body. Forms and plain text are rejected, because a page of
+     * another origin can send those without a CORS preflight request.
+     */
     private static void takeBody(RoutingContext ctx) {
         String type = String.valueOf(ctx.request().getHeader(HttpHeaders.CONTENT_TYPE))
                 .toLowerCase(Locale.ROOT);

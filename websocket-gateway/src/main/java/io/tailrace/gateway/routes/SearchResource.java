@@ -41,12 +41,16 @@ import java.util.TreeSet;
 import org.apache.kafka.common.acl.AclOperation;
 
 /**
- * {@code POST /v1/topics/:topic/search}: finds matching records on the server, newest or oldest first. Each response is limited in time and
- * size. It reports how much is left, and its field {@code rest} continues the search.
+ * {@code POST /v1/topics/:topic/search}: finds matching records on the server, newest or oldest first. Each response is
+ * limited in time and size. It reports how many offsets are left to search, and the client can continue by sending the
+ * response's field {@code rest} in its next request.
  */
 record SearchResource(Shared shared) {
 
-    /** The time limit for listing records, which matters if few of them match. */
+    /**
+     * The time limit of the search behind a request that lists records. It is reached only if few records match the
+     * filter.
+     */
     private static final long LIST_NS = 10_000_000_000L;
 
     /** Records up to this size are copied into the response; larger ones are sent without a copy. */
@@ -55,10 +59,10 @@ record SearchResource(Shared shared) {
     private static final String PATH = "/v1/topics/:topic/search";
 
     /** The maximum size of a request body, which is enough for the positions of ten thousand partitions. */
-    private static final int MOST_BODY_BYTES = 1 << 20;
+    private static final int MAX_BODY_BYTES = 1 << 20;
 
     void mount(Router router) {
-        Body.mount(router, HttpMethod.POST, PATH, MOST_BODY_BYTES);
+        Body.mount(router, HttpMethod.POST, PATH, MAX_BODY_BYTES);
         router.post(PATH).handler(ctx -> post(ctx, ctx.pathParam("topic")));
     }
 
@@ -99,8 +103,8 @@ record SearchResource(Shared shared) {
     }
 
     /**
-     * Responds with records in time order, for a client that cannot continue a partial search. The search therefore has
-     * a longer time limit, and otherwise stops early only after some MiB.
+     * Responds with a list of matching records in time order. The client of this route cannot continue a partial
+     * search, so the search has a longer time limit than usual. The response is still limited to a few MiB.
      *
      * @param asked the client's request
      * @param start the earliest position to search
@@ -158,7 +162,12 @@ record SearchResource(Shared shared) {
         return shared.loop().search().run(topic, plan, scan, wish.limit(), momentNs);
     }
 
-    /** @param counts whether the client may see counts that include records of other keys */
+    /**
+     * Encodes the result of a search as JSON.
+     *
+     * @param counts whether to report the real number of scanned records and bytes. It is false for a client that is
+     *     limited to some keys, which must not learn about other records
+     */
     private static Buffer json(LogSearch.Answer answer, List<Match> matches, Set<Integer> absent, boolean counts) {
         Set<Integer> unread = new TreeSet<>(answer.unread());
         unread.addAll(absent);

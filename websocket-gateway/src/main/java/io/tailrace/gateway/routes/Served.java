@@ -12,7 +12,7 @@ import io.vertx.core.http.HttpConnection;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** The services behind the routes. */
+/** The services that the HTTP routes of one event loop use. */
 public record Served(
         EventLoopServices loop,
         Assets assets,

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Match(int partition, long offset, long timestampMs, long bytes, @Nullable Buffer json) {
 
-    /** A match without a size. */
+    /** Creates a match whose size is reported as 0. */
     public Match(int partition, long offset, long timestampMs, @Nullable Buffer json) {
         this(partition, offset, timestampMs, 0, json);
     }

@@ -4,10 +4,10 @@ package io.tailrace.gateway.search;
 import java.util.List;
 
 /**
- * Describes the records before those with which a {@code last} subscription began, so that the client can page further
- * back.
+ * Describes the records that are older than those which a subscription to the last N records began with, so that the
+ * client can page further back.
  *
- * @param rest the ranges in which a search continues; empty if there are no older records
- * @param isPartial whether records that the subscriber asked for can be missing
+ * @param rest the offset ranges in which a search for older records continues; empty if there are no older records
+ * @param isPartial whether some of the requested last N records may be missing, because the search was incomplete
  */
 public record Older(List<Range> rest, boolean isPartial) {}

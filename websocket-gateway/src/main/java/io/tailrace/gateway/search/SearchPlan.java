@@ -18,11 +18,11 @@ import java.util.TreeMap;
  */
 public final class SearchPlan {
 
-    private static final int LONGEST_PIECE = 1 << 16;
+    private static final int MAX_PIECE_OFFSETS = 1 << 16;
 
     /**
-     * The bounds for the bytes of one offset range. Ranges grow if they hold less than the first value, and shrink if
-     * they hold more than the second.
+     * The target size of one read, in bytes. The number of offsets per read is doubled after a read of less than
+     * {@code FEW_BYTES}, and halved after a read of more than {@code MANY_BYTES}.
      */
     private static final int FEW_BYTES = 1 << 19;
 
@@ -37,12 +37,17 @@ public final class SearchPlan {
     /** A part of a partition that is to be read next. */
     public record Piece(int partition, long from, long until) {}
 
-    /** @param wanted the number of matches; if every record matches, no more are read */
+    /**
+     * Creates a plan for searching the given ranges.
+     *
+     * @param wanted the number of matches that the caller needs. The first reads cover only about this many records,
+     *     which suffices if every record matches
+     */
     public SearchPlan(boolean newestFirst, List<Range> open, int wanted) {
         this.newestFirst = newestFirst;
         this.order = order(newestFirst);
         open.stream().filter(range -> range.length() > 0).forEach(range -> ranges.put(range.partition(), range));
-        // Each partition gets an equal share of the matches.
+        // The first read of each partition covers an equal share of the wanted matches.
         this.piece = 1 + wanted / Math.max(1, ranges.size());
     }
 
@@ -55,12 +60,12 @@ public final class SearchPlan {
         return ranges.size();
     }
 
-    /** Returns the next piece to read; empty if the search is complete or has enough matches. */
+    /** Returns the next offset range to read; empty if the search is complete or has enough matches. */
     public Optional<Piece> next(int wanted) {
         return certain() >= wanted ? Optional.empty() : foremost().map(this::piece);
     }
 
-    /** Returns the part of a piece's partition that is left to search. */
+    /** Returns the unsearched range of the partition that the given piece belongs to. */
     public Range range(Piece next) {
         return Objects.requireNonNull(ranges.get(next.partition()));
     }
@@ -73,11 +78,11 @@ public final class SearchPlan {
     }
 
     /**
-     * Records that an offset range was searched. If the oldest records come first, it may be only the first part of the
-     * planned range.
+     * Records that an offset range was searched, and adds its matches. In a search from oldest to newest, the range may
+     * be only the first part of the one that {@link #next} returned.
      *
-     * @param edgeMs the time of its oldest record if the newest come first, else of its newest; {@link Range#UNKNOWN}
-     *     if it had none
+     * @param edgeMs the timestamp of the range's last record in search order; {@link Range#UNKNOWN} if the range had no
+     *     records
      */
     public void read(Piece done, long edgeMs, long bytes, List<Match> matches) {
         Range range = ranges.get(done.partition());
@@ -97,7 +102,7 @@ public final class SearchPlan {
             ranges.put(range.partition(), rest);
         }
         if (bytes < FEW_BYTES && matches.size() * 2 < piece) {
-            piece = Math.min(LONGEST_PIECE, piece * 2);
+            piece = Math.min(MAX_PIECE_OFFSETS, piece * 2);
         } else if (bytes > MANY_BYTES) {
             piece = Math.max(1, piece / 2);
         }
@@ -126,9 +131,10 @@ public final class SearchPlan {
     }
 
     /**
-     * Shortens the following offset ranges after one was too large. They grow again when they hold little data.
+     * Reduces the number of offsets per read, after a range turned out to hold too much data. The number grows again
+     * when reads return little data.
      *
-     * @param records a suitable number of records
+     * @param records the number of records that would have fit
      */
     public void shorten(Piece tooLong, long records) {
         long half = (tooLong.until() - tooLong.from()) / 2;
@@ -148,7 +154,7 @@ public final class SearchPlan {
         return taken;
     }
 
-    /** Returns taken matches to the plan. */
+    /** Puts back matches that {@link #take} returned but the caller could not use. */
     public void giveBack(List<Match> matches) {
         found.addAll(matches);
     }
@@ -174,7 +180,10 @@ public final class SearchPlan {
         return newestFirst ? oldest.reversed() : oldest;
     }
 
-    /** Returns the range to read next: any that was not read yet, then the one that is furthest behind in time. */
+    /**
+     * Returns the range to read next. Partitions that have not been read at all come first, then the partition whose
+     * search has advanced least in time.
+     */
     private Optional<Range> foremost() {
         return ranges.values().stream()
                 .filter(range -> range.edgeMs() == Range.UNKNOWN)

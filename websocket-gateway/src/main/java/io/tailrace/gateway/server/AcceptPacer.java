@@ -8,11 +8,13 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Stops accepting connections while too many wait for their event loop. A loop sets up all queued connections before it polls its sockets
- * again, so a mass reconnect would stall the open ones. The others wait in the kernel's backlog.
+ * Stops accepting connections while too many accepted ones still wait to be set up by their event loop. An event loop
+ * sets up all queued connections before it polls its sockets again, so a mass reconnect would stall the connections
+ * that are already open. While accepting is stopped, new connections wait in the kernel's backlog.
  *
- * <p>A connection counts until its loop has polled, whatever its client does. So clients that never finish a TLS handshake block nobody.
- * This handler belongs to the event loop of the listening socket.
+ * <p>A connection counts as pending only until its event loop has polled once, regardless of what the client does. So
+ * clients that never finish their TLS handshake do not block others. This handler runs on the event loop of the
+ * listening socket.
  */
 final class AcceptPacer extends ChannelInboundHandlerAdapter {
 
@@ -22,7 +24,10 @@ final class AcceptPacer extends ChannelInboundHandlerAdapter {
 
     private int pending;
 
-    /** Paces the listening socket of a connection, unless that is done. Vert.x offers no other way to that socket. */
+    /**
+     * Adds a pacer to the listening socket that accepted this connection, unless it already has one. Vert.x exposes the
+     * listening socket only as the parent of a connection.
+     */
     static void install(Channel connection) {
         Channel listening = connection.parent();
         if (listening != null && listening.pipeline().get(NAME) == null) {
@@ -36,10 +41,10 @@ final class AcceptPacer extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext listening, Object accepted) {
-        listening.fireChannelRead(accepted); // assigns the event loop
+        listening.fireChannelRead(accepted); // This registers the new connection with an event loop.
         Channel connection = (Channel) accepted;
         if (!connection.isOpen()) {
-            return; // the server is stopping, and has no event loop for it
+            return; // The server is stopping, so no event loop has taken the connection.
         }
         ScheduledFuture<?> unused = connection
                 .eventLoop()

@@ -104,7 +104,7 @@ final class HttpsEngine extends JdkSSLEngineOptions {
         }
 
         @Override
-        @SuppressWarnings("deprecation") // Netty has no replacement
+        @SuppressWarnings("deprecation") // Netty deprecates this type, but subclasses must still implement the method.
         public ApplicationProtocolNegotiator applicationProtocolNegotiator() {
             return real.applicationProtocolNegotiator();
         }
@@ -136,7 +136,10 @@ final class HttpsEngine extends JdkSSLEngineOptions {
         }
     }
 
-    /** The handler of one connection. */
+    /**
+     * The TLS handler of one connection. If the first byte is a letter, it sends a plain HTTP response instead of
+     * starting TLS.
+     */
     private static final class Handler extends SslHandler {
 
         private boolean isTls;

@@ -49,7 +49,7 @@ public final class Listener {
      * The minimum time over which clients' reconnects are spread when the node stops. A restart takes about this long,
      * so much earlier reconnects would fail.
      */
-    private static final long LEAST_SPREAD_MS = 2_000;
+    private static final long MIN_SPREAD_MS = 2_000;
 
     private final HttpServer server;
     private final Supplier<HttpServer> registryServers;
@@ -77,7 +77,7 @@ public final class Listener {
             Optional<ServerSSLOptions> tls,
             Access access) {}
 
-    /** Call it on the context that will serve the connections. */
+    /** Creates the HTTP server. It must be called on the Vert.x context that will serve the connections. */
     public Listener(Vertx vertx, String host, Rules rules, MetadataView metadata, Served served) {
         this.server = vertx.createHttpServer(options(rules.tls()));
         server.connectionHandler(connection -> {
@@ -124,7 +124,10 @@ public final class Listener {
         });
     }
 
-    /** Vert.x's compression is off, as it would need a dictionary and separate work for each connection. */
+    /**
+     * Returns the server options. Vert.x's own WebSocket compression is disabled, because it keeps a compressor for
+     * each connection and compresses a shared record once per receiver.
+     */
     private HttpServerOptions options(Optional<ServerSSLOptions> tls) {
         HttpServerOptions options = new HttpServerOptions()
                 .setPerMessageWebSocketCompressionSupported(false)
@@ -163,12 +166,16 @@ public final class Listener {
                 .compose(done -> second == null ? Future.succeededFuture(done) : second.updateSSLOptions(tls, true));
     }
 
-    /** @return the port in use */
+    /**
+     * Starts listening.
+     *
+     * @return the bound port, which the system chooses if {@code port} is 0
+     */
     public Future<Integer> listen(int port, String host) {
         return server.listen(port, host).map(HttpServer::actualPort);
     }
 
-    /** Serves the schema registry on a port of its own too, unless that is 0. */
+    /** Also serves the schema registry on a separate port. Does nothing if {@code port} is 0. */
     public Future<?> listenForRegistry(int port, String host) {
         if (port == 0) {
             return Future.succeededFuture();
@@ -180,7 +187,7 @@ public final class Listener {
 
     /** Asks all clients to reconnect, and closes the server. */
     public Future<Void> close() {
-        pulse.drain(Math.max(LEAST_SPREAD_MS, admission.spreadMs(pulse.size())));
+        pulse.drain(Math.max(MIN_SPREAD_MS, admission.spreadMs(pulse.size())));
         HttpServer second = registryServer;
         return kafka.drain()
                 .eventually(server::close)

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
  */
 final class PlainHttp {
 
-    private static final int MOST_HEAD_BYTES = 8 * 1024;
+    private static final int MAX_HEAD_BYTES = 8 * 1024;
 
     private static final Pattern REQUEST = Pattern.compile("([A-Z]+) (/[\\x21-\\x7e]*) HTTP/1\\.[01]");
     private static final Pattern HOST =
@@ -27,11 +27,14 @@ final class PlainHttp {
 
     private PlainHttp() {}
 
-    /** Responds and closes once the request's head is complete; until then it waits for more bytes. */
+    /**
+     * Sends the response and closes the connection if the request's headers have fully arrived. Otherwise it consumes
+     * nothing, and is called again with more bytes.
+     */
     static void answer(ChannelHandlerContext channel, ByteBuf in) {
-        String head = in.toString(in.readerIndex(), Math.min(in.readableBytes(), MOST_HEAD_BYTES), ISO_8859_1);
+        String head = in.toString(in.readerIndex(), Math.min(in.readableBytes(), MAX_HEAD_BYTES), ISO_8859_1);
         int end = head.indexOf("\r\n\r\n");
-        if (end < 0 && head.length() < MOST_HEAD_BYTES) {
+        if (end < 0 && head.length() < MAX_HEAD_BYTES) {
             return;
         }
         in.skipBytes(in.readableBytes());

@@ -7,12 +7,12 @@ package io.tailrace.gateway.session;
  * client waits until its token is added. If too many wait, the client gets a time to retry. These times are spaced out,
  * so clients return no faster than they can be admitted.
  *
- * <p>Pure; belongs to one event loop.
+ * <p>The class does no I/O and reads no clock. It belongs to one event loop.
  */
 public final class Admission {
 
     /** The maximum {@code Retry-After}. */
-    static final int LONGEST_RETRY_S = 120;
+    static final int MAX_RETRY_S = 120;
 
     private static final long SECOND_NS = 1_000_000_000L;
 
@@ -20,14 +20,17 @@ public final class Admission {
     private final long burstNs;
     private final long waitNs;
 
-    /** When the bucket is full again. */
+    /** The time at which the token bucket will be full again, if no further client takes a token. */
     private long fullNs;
 
-    /** The clients that were rejected since one was last admitted without a delay. */
+    /**
+     * The number of clients that were rejected since a client was last admitted without delay. It spreads out their
+     * retry times.
+     */
     private long sentAway;
 
     /**
-     * The limits.
+     * The limits on new connections.
      *
      * @param perSecond tokens that are added each second; at least 1
      * @param burst tokens in a full bucket; at least 1
@@ -35,7 +38,11 @@ public final class Admission {
      */
     public record Terms(int perSecond, int burst, int held) {}
 
-    /** @param nowNs the time, from the same clock as for {@link #step} */
+    /**
+     * Starts with a full token bucket.
+     *
+     * @param nowNs the current time, from the same clock as for {@link #step}
+     */
     public Admission(Terms terms, long nowNs) {
         this.eachNs = SECOND_NS / terms.perSecond();
         this.burstNs = terms.burst() * eachNs;
@@ -46,10 +53,18 @@ public final class Admission {
     /** The decision about a new connection. */
     public sealed interface Verdict {
 
-        /** @param waitNs the delay before the client is admitted; 0 for none */
+        /**
+         * The client is admitted.
+         *
+         * @param waitNs the delay before its handshake may continue; 0 for none
+         */
         record Enter(long waitNs) implements Verdict {}
 
-        /** @param retryAfterS the time after which the rejected client should retry; at least 1 */
+        /**
+         * The client is rejected.
+         *
+         * @param retryAfterS the seconds after which it should retry; at least 1
+         */
         record Later(int retryAfterS) implements Verdict {}
     }
 
@@ -63,7 +78,7 @@ public final class Admission {
         if (behindNs > waitNs) {
             sentAway++;
             long seconds = Math.ceilDiv(behindNs + sentAway * eachNs, SECOND_NS);
-            return new Verdict.Later((int) Math.min(LONGEST_RETRY_S, seconds));
+            return new Verdict.Later((int) Math.min(MAX_RETRY_S, seconds));
         }
         fullNs = nowNs + behindNs + burstNs;
         if (behindNs > 0) {
@@ -73,7 +88,7 @@ public final class Admission {
         return new Verdict.Enter(0);
     }
 
-    /** Returns the time that admitting this many clients takes with an empty bucket. */
+    /** Returns how long it takes to admit this many clients if the token bucket is empty. */
     public long spreadMs(int count) {
         return count * eachNs / 1_000_000;
     }

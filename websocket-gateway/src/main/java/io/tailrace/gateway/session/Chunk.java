@@ -8,7 +8,7 @@ package io.tailrace.gateway.session;
  * @param next where to continue; it skips markers, aborted records and compacted offsets after the last record
  * @param recordCount may be 0 although {@code next} has advanced
  * @param bytes the size of keys, values and headers, or of the batches if they are sent as stored
- * @param body the encoded records, which the machine does not inspect
+ * @param body the encoded records, which {@link SubscriptionMachine} passes on without inspecting them
  */
 public record Chunk<B>(Position from, Position next, int recordCount, long bytes, B body) {
 

@@ -20,7 +20,7 @@ public sealed interface ClientFrame {
      */
     record Hello(Optional<Session> session, Optional<String> token, Optional<String> name) implements ClientFrame {
 
-        /** Omits the token. */
+        /** Leaves out the token, so that it never appears in a log. */
         @Override
         public String toString() {
             return "Hello[" + session + "]";
@@ -28,10 +28,10 @@ public sealed interface ClientFrame {
     }
 
     /**
-     * A publish session.
+     * The publish session that a client opens or resumes.
      *
      * @param producerId the id under which unacknowledged records may have been written; -1 for none
-     * @param receipts the session's progress, one for each partition
+     * @param receipts the last acknowledged sequence number of each partition that the session has written to
      */
     record Session(String id, long producerId, List<PublishReceipt> receipts) {}
 
@@ -61,7 +61,7 @@ public sealed interface ClientFrame {
             Optional<Boolean> decode)
             implements ClientFrame {
 
-        /** A subscription with the sub-protocol's default for decoding. */
+        /** Creates a subscription that leaves it to the sub-protocol whether records are decoded with their schemas. */
         public Subscribe(
                 long id,
                 String topic,
@@ -77,7 +77,7 @@ public sealed interface ClientFrame {
             this(id, topic, partitions, group, from, filter, pace, format, records, bytes, presence, Optional.empty());
         }
 
-        /** A subscription without presence. */
+        /** Creates a subscription whose subscriber does not appear in presence lists. */
         public Subscribe(
                 long id,
                 String topic,
@@ -96,18 +96,19 @@ public sealed interface ClientFrame {
     /**
      * Subscribes to a presence list: the server sends its current members, and then those that join and leave.
      *
-     * @param key only those that subscribed to this key; null for all of the topic
+     * @param key limits the list to the subscribers of this record key; null for all subscribers of the topic
      */
     record Watch(long id, String topic, @Nullable ByteBuffer key, boolean signals) implements ClientFrame {}
 
     /**
-     * Sends a message that is not stored to those that watch a topic or key.
+     * Sends a signal, which is a message that is not stored, to the clients that watch the presence list of a topic or
+     * key.
      *
      * @param data a JSON object
      */
     record Signal(String topic, @Nullable ByteBuffer key, String data) implements ClientFrame {}
 
-    /** Replaces the presence data of a subscription. */
+    /** Replaces the data that other clients see for this subscriber in presence lists. */
     record Update(long id, String data) implements ClientFrame {}
 
     record Unwatch(long id) implements ClientFrame {}
@@ -131,7 +132,11 @@ public sealed interface ClientFrame {
 
     record Unsubscribe(long id) implements ClientFrame {}
 
-    /** @param seq chosen by the client; comes back with the answer */
+    /**
+     * Publishes one record.
+     *
+     * @param seq a number that the client chooses, and that the server repeats in its response
+     */
     record Publish(long seq, String topic, NewRecord record) implements ClientFrame {}
 
     /**
@@ -142,7 +147,10 @@ public sealed interface ClientFrame {
      */
     record Commit(long id, long seq, Map<Integer, Position> offsets) implements ClientFrame {}
 
-    /** Releases revoked partitions. */
+    /**
+     * Confirms that the client has stopped processing partitions that its consumer group revoked, so that other members
+     * can take them over.
+     */
     record Release(long id, Set<Integer> partitions) implements ClientFrame {}
 
     record Ping() implements ClientFrame {}

@@ -11,7 +11,9 @@ package io.tailrace.gateway.session;
  */
 public final class Credit {
 
-    /** The credit of a client without flow control; far from overflow. */
+    /**
+     * The credit of a client that uses no flow control. It is small enough that adding to it cannot overflow a long.
+     */
     public static final long UNLIMITED = 1L << 53;
 
     private long records;
@@ -23,7 +25,7 @@ public final class Credit {
         add(records, bytes);
     }
 
-    /** The size limit of one read. */
+    /** The credit that is reserved for one read, which is also the size limit of that read. */
     public record Grant(int records, int bytes) {}
 
     /** Adds credit, up to {@link #UNLIMITED}. */
@@ -64,7 +66,7 @@ public final class Credit {
         spend(sentRecords, sentBytes);
     }
 
-    /** Charges records that were sent without a grant. */
+    /** Charges records for which no credit was reserved beforehand. */
     public void spend(int sentRecords, long sentBytes) {
         records -= sentRecords;
         bytes -= sentBytes;

@@ -21,7 +21,7 @@ public enum ErrorCode {
     TIMED_OUT("timed-out", 504, true),
     UNAVAILABLE("unavailable", 503, true),
 
-    /** The outcome is unknown. */
+    /** It is unknown whether the record was written. */
     UNKNOWN("unknown", 500, true),
     INTERNAL("internal", 500, false);
 

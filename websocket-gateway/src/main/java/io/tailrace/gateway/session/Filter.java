@@ -8,10 +8,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tests that a record must all pass to reach a subscriber. Subscribers with equal filters share one read, evaluation and encoding.
+ * The conditions that a record must meet, all of them, to be sent to a subscriber. Subscribers with equal filters share
+ * the reading, filtering and encoding of records.
  *
- * @param key the exact key
- * @param keyPrefix the start of the key
+ * @param key the exact key; null for any
+ * @param keyPrefix the start of the key; null for any
  * @param keys a set that must contain the key; null if {@code key} and {@code keyPrefix} suffice
  */
 public record Filter(
@@ -92,12 +93,15 @@ public record Filter(
                 : new Filter(null, null, headers, fields, left);
     }
 
-    /** Returns the filter without its tests of values. */
+    /** Returns a copy of this filter without the tests of fields in the record's value. */
     public Filter withoutFields() {
         return new Filter(key, keyPrefix, headers, List.of(), keys);
     }
 
-    /** Returns a look-up for the keys that can match; null if the filter does not restrict the key. */
+    /**
+     * Returns a query of the key index for the keys that this filter can match; null if the filter does not restrict
+     * the key.
+     */
     public @Nullable KeyQuery keyQuery(long from, long until, boolean newestFirst, int limit) {
         if (key != null) {
             return new KeyQuery(Set.of(key), Set.of(), from, until, newestFirst, limit);

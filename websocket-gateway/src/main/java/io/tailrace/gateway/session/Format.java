@@ -4,7 +4,7 @@ package io.tailrace.gateway.session;
 /** The form in which a subscriber receives records. */
 public enum Format {
 
-    /** Records, one by one. */
+    /** The subscriber receives individual records. */
     RECORDS,
 
     /** Whole batches as stored in the log, so individual records cannot be filtered. */

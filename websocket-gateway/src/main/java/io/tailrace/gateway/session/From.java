@@ -12,16 +12,20 @@ public sealed interface From {
     record Everywhere(StartPoint start) implements From {}
 
     /**
-     * The newest matching records, and all later ones. A search finds their positions.
+     * Starts with the newest {@code count} records that match the filter, and continues with new ones. A search of the
+     * log finds the start positions.
      *
-     * @param count the number of records over all partitions
+     * @param count the number of records in all partitions together
      */
     record Last(int count) implements From {}
 
-    /** An offset for each partition named; the others begin at their latest. */
+    /** Starts at an explicit offset in each listed partition, and at the end of all other partitions. */
     record Offsets(Map<Integer, Long> byPartition) implements From {}
 
-    /** Resume tokens of one topic. If two name the same partition, the later one applies. */
+    /**
+     * Starts at the positions in resume tokens of one topic. If two tokens contain the same partition, the later token
+     * applies.
+     */
     record Tokens(Iterable<ResumeToken> tokens) implements From {}
 
     /**

@@ -3,11 +3,14 @@ package io.tailrace.gateway.session;
 
 /** The reason why a subscriber misses records. */
 public enum GapReason {
-    /** The records were deleted: retention, or an operator. */
+    /** The records were deleted by retention or by an operator. */
     RETENTION("retention"),
-    /** A leader without the latest records took over; some that were seen are not in the log any more. */
+    /**
+     * The log was truncated, because a replica that lacked the latest records became leader. Some records that the
+     * subscriber has received are no longer in the log.
+     */
     TRUNCATION("truncation"),
-    /** The topic was deleted and created anew. */
+    /** The topic was deleted and created again with the same name. */
     REPLACED("replaced");
 
     private final String text;

@@ -11,13 +11,14 @@ import org.jspecify.annotations.Nullable;
  * @param value null for a tombstone
  * @param encode null if key and value are stored unchanged
  */
-@SuppressWarnings("ArrayRecordComponent") // the arrays only pass from a frame to a batch, and are never compared
+// The arrays are only passed from a frame to a batch, so equals and hashCode are never used.
+@SuppressWarnings("ArrayRecordComponent")
 public record NewRecord(
         int partition, byte @Nullable [] key, byte @Nullable [] value, List<Header> headers, @Nullable Encode encode) {
 
     public static final int ANY_PARTITION = -1;
 
-    /** A record that is stored as it is. */
+    /** Creates a record whose key and value are stored unchanged, without encoding by a schema. */
     public NewRecord(int partition, byte @Nullable [] key, byte @Nullable [] value, List<Header> headers) {
         this(partition, key, value, headers, null);
     }
@@ -30,11 +31,11 @@ public record NewRecord(
      */
     public record Encode(@Nullable String keySubject, @Nullable String valueSubject, @Nullable String message) {}
 
-    /** One header. */
+    /** A header of the record. */
     @SuppressWarnings("ArrayRecordComponent")
     public record Header(String name, byte @Nullable [] value) {}
 
-    /** Bytes of key, value and headers. */
+    /** Returns the total size of the key, the value and the headers. */
     public long bytes() {
         long bytes = length(key) + length(value);
         for (Header header : headers) {

@@ -2,13 +2,13 @@
 package io.tailrace.gateway.session;
 
 /**
- * How a subscription thins out updates.
+ * Options with which a subscriber receives fewer or less frequent updates.
  *
- * @param latestPerKey whether a read delivers only the last record of each key; the log keeps the others
- * @param everyMs the pause between catching up and the next read; 0 for none
+ * @param latestPerKey whether each read delivers only the last record of each key and skips the earlier ones
+ * @param everyMs the pause between reaching the end of the log and the next read; 0 for none
  */
 public record Pace(boolean latestPerKey, long everyMs) {
 
-    /** Every record, at once. */
+    /** The default: every record is delivered, without delay. */
     public static final Pace ALL = new Pace(false, 0);
 }

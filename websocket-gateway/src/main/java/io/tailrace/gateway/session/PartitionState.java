@@ -3,11 +3,11 @@ package io.tailrace.gateway.session;
 
 /** The state of one partition of a subscription, as reported to the subscriber. */
 public enum PartitionState {
-    /** Behind the end of the log, reading. */
+    /** The subscription is behind the end of the log, and is reading older records. */
     CATCHING_UP("catching-up"),
-    /** At the end; new records are sent as they come. */
+    /** The subscription has reached the end of the log, and receives new records as they are written. */
     LIVE("live"),
-    /** Cannot be read now; is tried again. Other partitions go on. */
+    /** The partition cannot be read at the moment. The gateway retries it, and continues with the other partitions. */
     OFFLINE("offline");
 
     private final String text;

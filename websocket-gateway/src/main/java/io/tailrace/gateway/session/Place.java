@@ -20,7 +20,10 @@ final class Place {
     final int partition;
     final StartPoint start;
 
-    /** Whether the partition was added after the subscription opened, so that the opening does not wait for its start. */
+    /**
+     * Whether the partition was added after the subscription was confirmed to the client. Its start position is then
+     * reported in a separate notice.
+     */
     final boolean late;
 
     Phase phase = Phase.LOCATING;
@@ -31,19 +34,25 @@ final class Place {
 
     int failures;
 
-    /** The time at which the partition last caught up. */
+    /**
+     * The time at which the subscription last reached the end of this partition. The sampling interval counts from
+     * then.
+     */
     long currentMs;
 
-    /** Whether the partition was removed while a request was in flight. */
+    /**
+     * Whether the partition was removed from the subscription while a read or look-up was in flight. It is dropped when
+     * the result arrives.
+     */
     boolean removed;
 
-    /** The new start, if the partition was added again after its removal. */
+    /** The new start point, if the partition was added again while its removal was still pending; otherwise null. */
     @Nullable
     StartPoint again;
 
     /**
-     * The position, stored as primitives. A new object for each delivery, referenced from ten thousand old objects,
-     * would dominate garbage collection.
+     * The subscriber's position, stored as primitives instead of a {@link Position}. Otherwise each delivery would
+     * store a reference to a new object in thousands of old objects, which is expensive for the garbage collector.
      */
     private long offset = UNKNOWN;
 

@@ -6,7 +6,10 @@ import java.util.List;
 /** The effects of a {@link PublishSession}. */
 public sealed interface PublishEffect {
 
-    /** Request a producer id; the result is Given or NotGiven. */
+    /**
+     * Request a producer id. The result comes back as the event {@link PublishEvent.Given} or
+     * {@link PublishEvent.NotGiven}.
+     */
     record AskProducer() implements PublishEffect {}
 
     /** Send a frame to the client. */
@@ -15,7 +18,10 @@ public sealed interface PublishEffect {
     /** Ask the client to confirm that it has received all earlier frames; the result is {@link PublishEvent.Heard}. */
     record Probe(long number) implements PublishEffect {}
 
-    /** Write records as one batch; the result is Written, NotWritten, OutOfOrder or NotKnown. */
+    /**
+     * Write records as one batch. The result comes back as one of the events Written, NotWritten, OutOfOrder or
+     * NotKnown.
+     */
     record Write(PublishEvent.Lane lane, long producerId, int sequence, List<NewRecord> records)
             implements PublishEffect {}
 

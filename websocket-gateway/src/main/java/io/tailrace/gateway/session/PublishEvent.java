@@ -6,19 +6,22 @@ import org.apache.kafka.common.Uuid;
 /** The events of a {@link PublishSession}. */
 public sealed interface PublishEvent {
 
-    /** The partition that a record goes to. */
+    /**
+     * The topic partition that a record is written to. A publish session numbers and writes the records of each lane
+     * independently.
+     */
     record Lane(Uuid topicId, int partition) {}
 
-    /** The client sends a record. */
+    /** The client has sent a record to publish. */
     record Came(long seq, Lane lane, NewRecord record) implements PublishEvent {}
 
-    /** The client sends a record that cannot be written. */
+    /** The client has sent a record that the gateway rejected before trying to write it. */
     record Refused(long seq, ErrorCode code, String text) implements PublishEvent {}
 
     /** The requested producer id has arrived. */
     record Given(long producerId) implements PublishEvent {}
 
-    /** No producer id is available now. */
+    /** The request for a producer id has failed. */
     record NotGiven(ErrorCode code, String text) implements PublishEvent {}
 
     /** The client has confirmed that it received all frames before the ping with this number. */
@@ -31,10 +34,10 @@ public sealed interface PublishEvent {
      */
     record Written(Lane lane, long offset) implements PublishEvent {}
 
-    /** This attempt wrote none of the records. */
+    /** This attempt to write the batch has failed, and has definitely written none of its records. */
     record NotWritten(Lane lane, ErrorCode code, String text) implements PublishEvent {}
 
-    /** An earlier batch is missing from the log. */
+    /** The log has rejected the batch because its sequence number is not the expected one. */
     record OutOfOrder(Lane lane) implements PublishEvent {}
 
     /**
@@ -44,6 +47,6 @@ public sealed interface PublishEvent {
      */
     record NotKnown(Lane lane, String why) implements PublishEvent {}
 
-    /** The next attempt is due. */
+    /** The pause after a failed write is over, so the partition's batch can be retried. */
     record Due(Lane lane) implements PublishEvent {}
 }

@@ -46,7 +46,7 @@ public record PublishReceipt(Uuid topicId, int partition, int sequence) {
         return receipt.partition < 0 || receipt.sequence < 0 ? Optional.empty() : Optional.of(receipt);
     }
 
-    /** The sequence of the next record. */
+    /** Returns the sequence number of the record after the last acknowledged one. */
     int next() {
         return after(sequence, 1);
     }

@@ -13,39 +13,44 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The publishing state of one client, across its connections. After a reconnect the client resends all unanswered records. Each
- * record is written once, even if the node was killed or the client reaches another node.
+ * The publishing state of one client, across its connections. After a reconnect the client resends all unanswered
+ * records. Each record is written once, even if the node was killed or the client reaches another node.
  *
- * <p>A running node remembers the session. Otherwise the log detects duplicates: a session writes as an idempotent producer, and
- * the client gets the producer id. In each partition (a <em>lane</em>) records are numbered in the client's order, and each
- * answer reports the count. At a new node the client presents the id and the counts, and resends unanswered records in the old
- * order. So every record gets its old number.
+ * <p>A running node remembers the session. Otherwise the log detects duplicates: a session writes as an idempotent
+ * producer, and the client gets the producer id. In each partition (a <em>lane</em>) records are numbered in the
+ * client's order, and each answer reports the count. At a new node the client presents the id and the counts, and
+ * resends unanswered records in the old order. So every record gets its old number.
  *
- * <p>This requires that <b>the written records of a lane are always a prefix of what the client will resend</b>. Therefore:
+ * <p>This requires that <b>the written records of a lane are always a prefix of what the client will resend</b>.
+ * Therefore:
  *
  * <ul>
  *   <li>a lane has one batch in flight, and later records go into the next;
- *   <li>a batch with an unknown outcome is retried until it is written, and no later batch passes it. In a session that began on
- *       another node, that applies to every temporary failure;
- *   <li>a rejected record gets no number. Nothing more is written until the client has confirmed the rejection, because it would
- *       count that record otherwise;
+ *   <li>a batch with an unknown outcome is retried until it is written, and no later batch passes it. In a session that
+ *       began on another node, that applies to every temporary failure;
+ *   <li>a rejected record gets no number. Nothing more is written until the client has confirmed the rejection, because
+ *       it would count that record otherwise;
  *   <li>nothing is written with a producer id before the client has confirmed that id;
  *   <li>records that waited on an old connection are not written, because the client will resend them;
  *   <li>a record is not answered before it is resent, because answers in another order would break the client's count.
  * </ul>
  *
- * <p>Pure but for its lock: connections of one client may be on different event loops.
+ * <p>The class does no I/O. It is synchronized, because successive connections of one client may be on different event
+ * loops.
  */
 public final class PublishSession {
 
     /** The maximum size of a batch, well below the default limit of topics. */
     private static final long BATCH_BYTES = 256 * 1024;
 
-    /** Partitions that one session can write to. */
-    static final int MOST_LANES = 10_000;
+    /** The maximum number of partitions that one session can write to. */
+    static final int MAX_LANES = 10_000;
 
-    /** Attempts after which the client is notified that a record is delayed. An ordinary leader change needs fewer. */
-    static final int PATIENCE = 4;
+    /**
+     * After this many failed attempts, the client is notified that its record is delayed. An ordinary leader change
+     * causes fewer failed attempts.
+     */
+    static final int ATTEMPTS_BEFORE_NOTICE = 4;
 
     private static final long NONE = -1;
 
@@ -67,8 +72,8 @@ public final class PublishSession {
     private long probes;
 
     /**
-     * The number of the ping whose reply must arrive before the next write, to prove that the client has all earlier
-     * frames; 0 for none.
+     * The number of the ping that the client must answer before anything more is written; 0 for none. The answer proves
+     * that the client has received all earlier frames.
      */
     private long awaited;
 
@@ -79,10 +84,10 @@ public final class PublishSession {
         private final long seq;
         private final NewRecord record;
 
-        /** Whether the record came on the current connection. */
-        private boolean isOfNow = true;
+        /** Whether the client has sent this record on its current connection, and not only on an earlier one. */
+        private boolean isOfCurrentConnection = true;
 
-        /** The reason for the delay that the client last received; empty for none. */
+        /** The reason that was last reported to the client for the delay of this record; empty if none was reported. */
         private String reportedDelay = "";
 
         Entry(long seq, NewRecord record) {
@@ -101,10 +106,13 @@ public final class PublishSession {
         /** Whether an earlier attempt may have written the batch. */
         private boolean doubtful;
 
-        /** The failed attempts to write the batch. */
+        /** The number of failed attempts to write the current batch. */
         private int attempts;
 
-        /** The number of records to write singly, so that each record of a rejected batch gets its own result. */
+        /**
+         * How many of the next records must be written in batches of one. It is set after a batch was rejected, so that
+         * each of its records gets its own result.
+         */
         private int alone;
     }
 
@@ -121,7 +129,7 @@ public final class PublishSession {
         void probe(long number);
     }
 
-    /** A new session. */
+    /** Creates a session that has not published anything yet. */
     public PublishSession(Limits limits) {
         this.limits = limits;
         this.window = new PublishWindow(limits.publishRecords(), limits.publishBytes());
@@ -140,9 +148,9 @@ public final class PublishSession {
     }
 
     /**
-     * A new connection takes the session over. Events of the old one are ignored from now on.
+     * Attaches the client's new connection to the session. Events of the previous connection are ignored from now on.
      *
-     * @param known the producer id that the client names, or -1
+     * @param known the producer id that the client already has, or -1
      */
     public synchronized List<PublishEffect> connect(Client newest, long known) {
         client = newest;
@@ -154,7 +162,7 @@ public final class PublishSession {
             state.waiting.clear();
             state.alone = Math.min(state.alone, state.batch.size());
             for (Entry entry : state.batch) {
-                entry.isOfNow = false;
+                entry.isOfCurrentConnection = false;
                 entry.reportedDelay = "";
                 underWay.put(entry.seq, entry);
                 window.force(entry.record.bytes());
@@ -242,12 +250,13 @@ public final class PublishSession {
         }
         Entry begun = underWay.get(seq);
         if (begun != null) {
-            begun.isOfNow = true; // the write in progress will answer it
+            // The record is already being written, and the client will get the result of that write.
+            begun.isOfCurrentConnection = true;
             return;
         }
         State state = lanes.get(it.lane());
-        if (state == null && lanes.size() >= MOST_LANES) {
-            refuse(seq, ErrorCode.LIMIT, "a session writes to no more than " + MOST_LANES + " partitions", effects);
+        if (state == null && lanes.size() >= MAX_LANES) {
+            refuse(seq, ErrorCode.LIMIT, "a session writes to no more than " + MAX_LANES + " partitions", effects);
         } else if (!window.enter(it.record().bytes())) {
             refuse(seq, ErrorCode.PUBLISH_WINDOW, "too much is under way; wait for answers", effects);
         } else {
@@ -340,7 +349,7 @@ public final class PublishSession {
                     entry.seq, lane.partition(), it.offset() < 0 ? -1 : it.offset() + i, receipt.text());
             done(entry);
             remember(entry.seq, answer);
-            if (entry.isOfNow) {
+            if (entry.isOfCurrentConnection) {
                 effects.add(new PublishEffect.Tell(answer));
             }
         }
@@ -350,8 +359,8 @@ public final class PublishSession {
     }
 
     /**
-     * Keeps a record's result, in case the client resends it. Twice the publish window is enough, which covers this
-     * connection and the previous one.
+     * Keeps a record's result, to be sent again if the client resends the record. The number of results is limited to
+     * twice the publish window, which covers the current connection and the previous one.
      */
     private void remember(long seq, ServerFrame answer) {
         answers.put(seq, answer);
@@ -365,7 +374,8 @@ public final class PublishSession {
         State state = state(it.lane());
         boolean doubtful = state.doubtful || begunElsewhere && it.code().retriable();
         if (doubtful && it.code() != ErrorCode.UNKNOWN_TOPIC) {
-            tryAgain(it.lane(), it.text(), effects); // this attempt did not write it, but an earlier one may have
+            // This attempt did not write the batch, but an earlier attempt may have.
+            tryAgain(it.lane(), it.text(), effects);
         } else if (!oneByOne(it.lane(), state, effects)) {
             for (Entry entry : state.batch) {
                 done(entry);
@@ -380,7 +390,7 @@ public final class PublishSession {
     private void tryAgain(Lane lane, String why, List<PublishEffect> effects) {
         State state = state(lane);
         state.attempts++;
-        if (state.attempts >= PATIENCE) {
+        if (state.attempts >= ATTEMPTS_BEFORE_NOTICE) {
             state.batch.forEach(entry -> tell(entry, lane, why, effects));
             state.waiting.forEach(entry -> tell(entry, lane, why, effects));
         }
@@ -388,7 +398,7 @@ public final class PublishSession {
     }
 
     private static void tell(Entry entry, Lane lane, String why, List<PublishEffect> effects) {
-        if (entry.isOfNow && !entry.reportedDelay.equals(why)) {
+        if (entry.isOfCurrentConnection && !entry.reportedDelay.equals(why)) {
             entry.reportedDelay = why;
             effects.add(new PublishEffect.Tell(new ServerFrame.Waits(entry.seq, lane.partition(), why)));
         }
@@ -400,12 +410,12 @@ public final class PublishSession {
      */
     private boolean oneByOne(Lane lane, State state, List<PublishEffect> effects) {
         List<Entry> batch = state.batch;
-        if (batch.size() == 1 && batch.get(0).isOfNow) {
+        if (batch.size() == 1 && batch.get(0).isOfCurrentConnection) {
             return false;
         }
         state.alone = Math.max(state.alone, batch.size());
         for (int i = batch.size() - 1; i >= 0; i--) {
-            if (batch.get(i).isOfNow) {
+            if (batch.get(i).isOfCurrentConnection) {
                 state.waiting.addFirst(batch.get(i));
             } else {
                 done(batch.get(i));

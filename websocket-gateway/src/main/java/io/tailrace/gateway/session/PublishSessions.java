@@ -14,33 +14,41 @@ public final class PublishSessions {
 
     private static final long SWEEP_MS = 10_000;
 
-    /** Maximum sessions. With 512 results of about 100 bytes each, the worst case is 1 GB; most sessions hold none. */
-    private static final int MOST = 20_000;
+    /**
+     * The maximum number of sessions on a node. A session keeps up to 512 results of about 100 bytes, so the worst case
+     * is 1 GB; most sessions keep none.
+     */
+    private static final int MAX_SESSIONS = 20_000;
 
     /**
-     * The maximum number of per-partition receipts that clients have brought from other nodes. They are kept without
-     * verification, and take 100 MB in the worst case.
+     * The maximum total of partition receipts in sessions that were restored from what clients presented. The node
+     * cannot verify receipts, so this limit bounds their memory, to about 100 MB.
      */
-    private static final int MOST_BROUGHT_LANES = 500_000;
+    private static final int MAX_RESTORED_LANES = 500_000;
 
     private final Limits limits;
     private final Map<String, Kept> sessions = new HashMap<>();
     private long sweptMs;
-    private int broughtLanes;
+    private int restoredLanes;
 
     private static final class Kept {
         private final PublishSession session;
-        private final int broughtLanes;
+        private final int restoredLanes;
         private long usedMs;
 
-        Kept(PublishSession session, int broughtLanes, long nowMs) {
+        Kept(PublishSession session, int restoredLanes, long nowMs) {
             this.session = session;
-            this.broughtLanes = broughtLanes;
+            this.restoredLanes = restoredLanes;
             this.usedMs = nowMs;
         }
     }
 
-    /** A session, and whether this node or the log knows its earlier records. */
+    /**
+     * The session that a connecting client gets.
+     *
+     * @param resumed whether it continues an earlier session, so that records which the client resends are not written
+     *     twice
+     */
     public record Entered(PublishSession session, boolean resumed) {}
 
     public PublishSessions(Limits limits) {
@@ -64,15 +72,15 @@ public final class PublishSessions {
             known.usedMs = nowMs;
             return Optional.of(new Entered(known.session, true));
         }
-        boolean begunElsewhere = named.producerId() >= 0 && named.receipts().size() <= PublishSession.MOST_LANES;
+        boolean begunElsewhere = named.producerId() >= 0 && named.receipts().size() <= PublishSession.MAX_LANES;
         int laneCount = begunElsewhere ? named.receipts().size() : 0;
-        if (sessions.size() >= MOST || broughtLanes + laneCount > MOST_BROUGHT_LANES) {
+        if (sessions.size() >= MAX_SESSIONS || restoredLanes + laneCount > MAX_RESTORED_LANES) {
             return Optional.empty();
         }
         PublishSession made = begunElsewhere
                 ? new PublishSession(limits, named.producerId(), named.receipts())
                 : new PublishSession(limits);
-        broughtLanes += laneCount;
+        restoredLanes += laneCount;
         sessions.put(key, new Kept(made, laneCount, nowMs));
         return Optional.of(new Entered(made, begunElsewhere));
     }
@@ -84,7 +92,7 @@ public final class PublishSessions {
             if (!kept.session.isLeft()) {
                 kept.usedMs = nowMs;
             } else if (nowMs - kept.usedMs > KEPT_MS) {
-                broughtLanes -= kept.broughtLanes;
+                restoredLanes -= kept.restoredLanes;
                 kept.session.end();
                 each.remove();
             }

@@ -24,7 +24,7 @@ public final class PublishWindow {
         return true;
     }
 
-    /** Adds a record that was already admitted elsewhere. */
+    /** Counts a record even if the window is full. It is for records that an earlier connection admitted. */
     void force(long recordBytes) {
         records++;
         bytes += recordBytes;

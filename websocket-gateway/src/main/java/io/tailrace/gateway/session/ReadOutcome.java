@@ -4,7 +4,11 @@ package io.tailrace.gateway.session;
 /** The result of a read, or of the look-up of a start position. */
 public sealed interface ReadOutcome<B> {
 
-    /** @param visibleEnd the offset up to which readers can see now, exclusive */
+    /**
+     * The read has succeeded.
+     *
+     * @param visibleEnd the offset after the last record that readers may see at the moment
+     */
     record Found<B>(Chunk<B> chunk, long visibleEnd) implements ReadOutcome<B> {}
 
     /** The log has no records after this position yet. */
@@ -13,7 +17,10 @@ public sealed interface ReadOutcome<B> {
     /** The offset is outside the log's range, {@code [logStartOffset, endOffset]}. */
     record OutOfRange<B>(long logStartOffset, long endOffset) implements ReadOutcome<B> {}
 
-    /** The log was truncated below the position, and has other records from {@code endOffset} on. */
+    /**
+     * The log was truncated below the subscriber's position. From {@code endOffset} on, it no longer has the records
+     * that the subscriber received.
+     */
     record Diverged<B>(int leaderEpoch, long endOffset) implements ReadOutcome<B> {}
 
     /** A temporary failure, such as a missing leader, an offline disk or overload. */
@@ -22,6 +29,6 @@ public sealed interface ReadOutcome<B> {
     /** The topic was deleted. */
     record Gone<B>() implements ReadOutcome<B> {}
 
-    /** The read did not start, as the socket had filled up in the meantime. */
+    /** The read was not started, because the client's socket filled up while the read was queued. */
     record Skipped<B>() implements ReadOutcome<B> {}
 }

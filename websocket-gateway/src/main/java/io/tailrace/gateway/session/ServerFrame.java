@@ -14,10 +14,13 @@ import java.util.Set;
 public sealed interface ServerFrame {
 
     /**
-     * @param resumed whether the node remembers the session; empty if the client named none
-     * @param expiresMs when the connection ends, unless its token is replaced before; empty if it came without one
-     * @param nodes addresses at which the client can continue when this node is away
-     * @param features what this node serves beyond the first release
+     * The server's response to a client's hello.
+     *
+     * @param resumed whether the client's publish session was resumed; empty if the client named none
+     * @param expiresMs the time at which the connection ends unless the client sends a new token; empty if it uses no
+     *     token
+     * @param nodes addresses of other nodes, which the client can try when this node is down
+     * @param features the names of the protocol's optional features that this node supports
      */
     record Welcome(
             String connection,
@@ -31,7 +34,7 @@ public sealed interface ServerFrame {
 
         public static final List<String> FEATURES = List.of("keys", "last", "presence", "schemas", "signals", "value");
 
-        /** With all features. */
+        /** Creates a welcome frame that announces all features of this version. */
         public Welcome(
                 String connection,
                 int node,
@@ -44,18 +47,22 @@ public sealed interface ServerFrame {
     }
 
     /**
-     * @param tokens the resume tokens of the partitions whose start is known
+     * Confirms a subscription.
+     *
+     * @param tokens the resume tokens of the partitions whose start position is known
      * @param member the subscriber's id in presence lists; empty if it is not listed
      */
     record Subscribed(long id, Map<Integer, Token> tokens, String member, Optional<Older> history)
             implements ServerFrame {
 
-        /** A subscription that does not begin with history. */
+        /**
+         * Confirms a subscription that did not ask for the last N records, and so gets no information about older ones.
+         */
         public Subscribed(long id, Map<Integer, Token> tokens, String member) {
             this(id, tokens, member, Optional.empty());
         }
 
-        /** A subscription without presence. */
+        /** Confirms a subscription whose subscriber does not appear in presence lists. */
         public Subscribed(long id, Map<Integer, Token> tokens) {
             this(id, tokens, "");
         }
@@ -64,18 +71,26 @@ public sealed interface ServerFrame {
     /** The subscription has skipped ahead to these positions, because no record before them matches its filter. */
     record Advanced(long id, Map<Integer, Token> tokens) implements ServerFrame {}
 
-    /** The subscription now reads this partition too. */
+    /** A partition was added to the subscription. The token holds its start position. */
     record Assigned(long id, int partition, Token token) implements ServerFrame {}
 
-    /** @param withinMs the time in which to release the partitions; 0 if other members already own them */
+    /**
+     * The consumer group takes these partitions away from the subscription.
+     *
+     * @param withinMs the time in which the client must release the partitions; 0 if other members already own them
+     */
     record Revoked(long id, Set<Integer> partitions, long withinMs) implements ServerFrame {}
 
     record Committed(long id, long seq) implements ServerFrame {}
 
-    /** @param records the records as JSON; the client holds their locks for {@code lockMs} */
+    /**
+     * Delivers records of a share group.
+     *
+     * @param records the records as JSON; they are locked for this client for {@code lockMs}
+     */
     record SharedRecords(long id, int partition, int lockMs, String records, long bytes) implements ServerFrame {}
 
-    /** The client's acknowledgement is durable. */
+    /** Confirms that the client's acknowledgement of share group records has been stored durably. */
     record Answered(long id, long seq) implements ServerFrame {}
 
     record Token(long offset, String text) {}
@@ -96,10 +111,17 @@ public sealed interface ServerFrame {
     /** A member has joined, or its data has changed. */
     record Joined(long id, Member member, int more) implements ServerFrame {}
 
-    /** @param member its id */
+    /**
+     * A member has left a presence list.
+     *
+     * @param member the member's id
+     */
     record Left(long id, String member, int more) implements ServerFrame {}
 
-    /** Only the number of unlisted members has changed. */
+    /**
+     * The number of members that a presence list omits, because it is too long, has changed. The listed members are
+     * unchanged.
+     */
     record More(long id, int more) implements ServerFrame {}
 
     /** A signal, which is a message that is not stored. Only watches that asked for signals get it. */
@@ -108,8 +130,10 @@ public sealed interface ServerFrame {
     record Unwatched(long id) implements ServerFrame {}
 
     /**
-     * @param offset -1 if it is no longer known
-     * @param receipt the session's progress in the partition; empty for a session without an id
+     * Confirms that a record was written.
+     *
+     * @param offset the record's offset, or -1 if it is no longer known
+     * @param receipt the text of a {@link PublishReceipt}; empty if the client uses no named publish session
      */
     record Published(long seq, int partition, long offset, String receipt) implements ServerFrame {}
 
@@ -120,17 +144,22 @@ public sealed interface ServerFrame {
      */
     record Waits(long seq, int partition, String text) implements ServerFrame {}
 
-    /** The producer id, which the client presents to a node that does not know the session. */
+    /**
+     * Tells the client the producer id of its publish session. The client presents the id when it reconnects to a node
+     * that does not know the session.
+     */
     record Producer(String text) implements ServerFrame {}
 
     /**
+     * Reports an error.
+     *
      * @param id the subscription that failed. The error ends it, except in the cases that docs/gateway-protocol.md
      *     lists
-     * @param seq the record that was not written
+     * @param seq the client's number of the record that was not written
      */
     record Failed(OptionalLong id, OptionalLong seq, ErrorCode code, String text) implements ServerFrame {
 
-        /** A record was not written. */
+        /** Returns the error frame for a published record that was not written. */
         public static Failed ofRecord(long seq, ErrorCode code, String text) {
             return new Failed(OptionalLong.empty(), OptionalLong.of(seq), code, text);
         }
@@ -138,6 +167,9 @@ public sealed interface ServerFrame {
 
     record Pong() implements ServerFrame {}
 
-    /** The server stops; connect again after this time, which differs from client to client. */
+    /**
+     * The server is stopping. The client should reconnect after this delay, which differs between clients so that they
+     * do not all reconnect at once.
+     */
     record Drain(long afterMs) implements ServerFrame {}
 }

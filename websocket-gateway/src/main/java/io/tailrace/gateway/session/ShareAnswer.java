@@ -6,7 +6,10 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** How a client acknowledges records of a share group. The order is that of Kafka's numbers. */
+/**
+ * The ways in which a client can acknowledge records of a share group. The ordinals must equal the acknowledgement
+ * types of Kafka's protocol.
+ */
 public enum ShareAnswer {
     /** There is no record at this offset. Clients never send this. */
     GAP,
@@ -20,7 +23,7 @@ public enum ShareAnswer {
         return said().filter(it -> it.text().equals(text)).findFirst();
     }
 
-    /** The names that clients may use. */
+    /** Returns the names of the acknowledgement types that clients may send. */
     public static List<String> texts() {
         return said().map(ShareAnswer::text).toList();
     }

@@ -4,16 +4,16 @@ package io.tailrace.gateway.session;
 /** Where to begin in one partition. */
 public sealed interface StartPoint {
 
-    /** The oldest retained record. */
+    /** Begins at the oldest record that the log still has. */
     record Earliest() implements StartPoint {}
 
-    /** Only records that are written from now on. */
+    /** Begins at the end of the log, so that only new records are delivered. */
     record Latest() implements StartPoint {}
 
-    /** The first record, in offset order, with this timestamp or a later one. */
+    /** Begins at the first record, in offset order, whose timestamp is this one or later. */
     record Timestamp(long timestampMs) implements StartPoint {}
 
-    /** An explicit offset, or the position of a resume token. */
+    /** Begins at an explicit offset, or at the position of a resume token. */
     record At(Position position) implements StartPoint {}
 
     /**

@@ -4,28 +4,43 @@ package io.tailrace.gateway.session;
 /** The effects of a {@link SubscriptionMachine}, to be performed in order. */
 public sealed interface SubscriptionEffect<B> {
 
-    /** Find the offset of a start; answered by {@link SubscriptionEvent.Located} or {@link SubscriptionEvent.NotLocated}. */
+    /**
+     * Look up the offset of a start point. The result comes back as {@link SubscriptionEvent.Located} or
+     * {@link SubscriptionEvent.NotLocated}.
+     */
     record Locate<B>(int partition, StartPoint start) implements SubscriptionEffect<B> {}
 
-    /** Confirm the subscription, as all starts are known. It comes once, before any record. */
+    /**
+     * Confirm the subscription to the client, because the start position of each partition has been looked up. This
+     * effect occurs once, before any records.
+     */
     record TellOpened<B>() implements SubscriptionEffect<B> {}
 
-    /** The start of a partition that was added later is known. */
+    /** Tell the client the start position of a partition that was added after the subscription opened. */
     record TellAdded<B>(int partition, Position position) implements SubscriptionEffect<B> {}
 
-    /** Read at a position, without waiting for more to come; answered by {@link SubscriptionEvent.ReadDone}. */
+    /**
+     * Read the records at a position, without waiting for new ones. The result comes back as
+     * {@link SubscriptionEvent.ReadDone}.
+     */
     record ReadAt<B>(int partition, Position position, Credit.Grant grant) implements SubscriptionEffect<B> {}
 
-    /** Join the shared read at this position. */
+    /**
+     * Join the partition's tail, which reads new records once for all subscribers at the end of the log, starting at
+     * this position.
+     */
     record JoinTail<B>(int partition, Position position) implements SubscriptionEffect<B> {}
 
-    /** Leave the shared read. */
+    /** Stop receiving new records from the partition's tail, the read that subscribers at the end of the log share. */
     record LeaveTail<B>(int partition) implements SubscriptionEffect<B> {}
 
     /** Send records to the subscriber. */
     record Deliver<B>(int partition, Chunk<B> chunk) implements SubscriptionEffect<B> {}
 
-    /** Report that {@code [fromOffset, toOffset)} is missing; after a truncation, that {@code [toOffset, fromOffset)} was replaced. */
+    /**
+     * Tell the client that the offsets {@code [fromOffset, toOffset)} are missing. After a truncation {@code toOffset}
+     * is the lower value, and the records in {@code [toOffset, fromOffset)} are no longer in the log.
+     */
     record TellGap<B>(int partition, long fromOffset, long toOffset, GapReason reason)
             implements SubscriptionEffect<B> {}
 

@@ -20,35 +20,39 @@ public sealed interface SubscriptionEvent<B> {
     /** Stop reading these partitions, and discard their reads in flight. */
     record PartitionsRemoved<B>(Set<Integer> partitions) implements SubscriptionEvent<B> {}
 
-    /** A start was found. */
+    /** The look-up of a partition's start point has found this position. */
     record Located<B>(int partition, Position position) implements SubscriptionEvent<B> {}
 
     /**
-     * The start position could not be found: {@link ReadOutcome.Unavailable} for now, or {@link ReadOutcome.Gone} for
-     * good.
+     * The look-up of a partition's start point has failed, either temporarily ({@link ReadOutcome.Unavailable}) or
+     * because the topic was deleted ({@link ReadOutcome.Gone}).
      */
     record NotLocated<B>(int partition, ReadOutcome<B> why) implements SubscriptionEvent<B> {}
 
-    /** A read came back. */
+    /** A read that {@link SubscriptionEffect.ReadAt} requested has completed. */
     record ReadDone<B>(int partition, ReadOutcome<B> outcome) implements SubscriptionEvent<B> {}
 
-    /** New records from the shared read. No matching record lies between the subscription's position and the start of {@code chunk}. */
+    /**
+     * New records have arrived from the partition's tail, the read that subscribers at the end of the log share. No
+     * matching record lies between the subscription's position and the start of {@code chunk}.
+     */
     record TailArrived<B>(int partition, Chunk<B> chunk) implements SubscriptionEvent<B> {}
 
     /**
-     * The shared read has passed this subscription or has failed, so the subscription must read on its own.
+     * The partition's tail, the read that subscribers at the end of the log share, has failed or moved past this
+     * subscription. The subscription must read on its own again.
      *
-     * @param served the subscription has received all its records before this position
+     * @param served the subscription has received all matching records before this position
      */
     record TailMissed<B>(int partition, Position served) implements SubscriptionEvent<B> {}
 
     /** The subscriber has granted more credit. */
     record CreditAdded<B>(long records, long bytes) implements SubscriptionEvent<B> {}
 
-    /** The socket is full. */
+    /** The client's socket is full, so no further records may be sent for now. */
     record SocketFilled<B>() implements SubscriptionEvent<B> {}
 
-    /** The socket takes bytes again. */
+    /** The client's socket is writable again. */
     record SocketDrained<B>() implements SubscriptionEvent<B> {}
 
     /** The time asked for by {@link SubscriptionEffect.RetryLater} is over. */

@@ -45,10 +45,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B>, SubscriptionEffect<B>> {
 
-    /** Maximum records of one read, so that one socket does not delay the others. */
+    /** The maximum number of records in one read, so that one subscriber does not delay the others. */
     public static final int READ_RECORDS = 1_000;
 
-    /** As {@link #READ_RECORDS}, in bytes. A single record may be larger. */
+    /** The maximum number of bytes in one read. A single record that is larger is still read whole. */
     public static final int READ_BYTES = 64 * 1024;
 
     /** Maximum concurrent reads of one subscription. With {@link #READ_BYTES}, it bounds the subscription's memory. */
@@ -62,10 +62,10 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
     /** The effects of the current step; null if there are none, so that idle subscriptions keep no list. */
     private @Nullable List<SubscriptionEffect<B>> effects;
 
-    /** The last partition that was looked up, as the next event usually has the same one. */
+    /** Caches the last result of {@link #place}, because consecutive events usually concern the same partition. */
     private @Nullable Place recent;
 
-    /** Notices that are held back until the subscription is open. */
+    /** Gap and state notices that are held back until the subscription has been confirmed to the client. */
     private List<SubscriptionEffect<B>> early = new ArrayList<>();
 
     private int turn;
@@ -82,7 +82,10 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
         this(credit, Pace.ALL);
     }
 
-    /** @param pace the machine uses only its interval; the reader omits superseded records */
+    /**
+     * Creates a subscription that may be sampled. Only the interval of {@code pace} is used here; the code that reads
+     * the log applies "latest per key".
+     */
     public SubscriptionMachine(Credit credit, Pace pace) {
         this.credit = credit;
         this.everyMs = pace.everyMs();
@@ -162,8 +165,9 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
     }
 
     /**
-     * Accepts records that the search for {@code last} has already found. If it returns true, the caller delivers them.
-     * It returns false if there is no credit; the subscription then reads these and all later records itself.
+     * Offers records that the search for the last N records has found, which saves reading them again. If it returns
+     * true, the caller delivers them. If it returns false, as without credit, the subscription reads these and all
+     * later records itself.
      */
     public boolean takesPast(int partition, Chunk<B> chunk) {
         Place place = places.get(partition);
@@ -205,7 +209,10 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
         });
     }
 
-    /** Removes a partition. It waits for a request in flight, so that its result is never mistaken for that of a later request. */
+    /**
+     * Removes a partition. If a request for it is in flight, the removal waits for the result, which could otherwise be
+     * mistaken for that of a later request.
+     */
     private void onRemoved(int partition) {
         Place place = places.get(partition);
         if (place == null) {
@@ -335,7 +342,7 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
     private void onFound(Place place, Position position, ReadOutcome.Found<B> found) {
         Chunk<B> chunk = found.chunk();
         if (chunk.next().offset() <= position.offset()) {
-            retry(place); // no progress; an immediate retry would loop for ever
+            retry(place); // The read made no progress, so back off instead of looping.
             return;
         }
         place.failures = 0;
@@ -355,7 +362,7 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
             place.moveTo(Position.at(range.endOffset()));
             gap(place, position.offset(), range.endOffset(), GapReason.TRUNCATION);
         } else {
-            retry(place); // the offset is within the log again, so read once more
+            retry(place); // The offset is within the log's range again, so retry the read.
         }
     }
 
@@ -386,7 +393,7 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
         }
     }
 
-    /** New records are available. They are read, with all that arrive meanwhile, when the sampling interval has passed. */
+    /** Postpones reading a partition that has new records until the sampling interval has passed. */
     private void pause(Place place) {
         long leftMs = place.currentMs + everyMs - nowMs;
         if (leftMs > 0) {
@@ -412,7 +419,10 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
         }
     }
 
-    /** Advances to {@code served}, up to which the shared read covered this subscription. Returns false if the subscription is already past it. */
+    /**
+     * Advances to {@code served}, the position up to which the partition's tail has delivered all matching records.
+     * Returns false if the subscription is already past it.
+     */
     private static boolean moveOn(Place place, Position served) {
         if (!place.isKnown() || place.offset() > served.offset()) {
             return false;

@@ -38,8 +38,8 @@ final class ShareLine {
     private static final byte RECORD_LIMIT = 1;
     private static final int CLOSING = -1;
     private static final int WAIT_MS = 1_000;
-    private static final int MOST_RECORDS = 100;
-    private static final int MOST_BYTES = 1 << 20;
+    private static final int MAX_RECORDS = 100;
+    private static final int MAX_BYTES = 1 << 20;
     private static final Credit.Grant NOTHING = new Credit.Grant(0, 0);
 
     private record Said(int partition, List<Long> offsets, ShareAnswer as, Promise<Void> confirmed) {}
@@ -47,14 +47,14 @@ final class ShareLine {
     private final ShareSubscription member;
     private final int node;
 
-    /** The partitions from which the client may hold records. */
+    /** The partitions from which records were sent to the client, so that it may still hold locks there. */
     private final Set<Integer> seen = new HashSet<>();
 
     private Set<Integer> partitions = Set.of();
     private Uuid topic = Uuid.ZERO_UUID;
     private List<Said> said = new ArrayList<>();
 
-    /** The session epoch of the next acknowledgement; 0 without a session. */
+    /** The share session epoch to use in the next acknowledgement request; 0 if no session is open. */
     private int epoch;
 
     private boolean isFetching;
@@ -84,8 +84,8 @@ final class ShareLine {
             acknowledge(epoch);
         } else if (!isFetching && !said.isEmpty()) {
             fetch(NOTHING); // An empty fetch opens the share session that acknowledgements need
-        } else if (!isFetching && !partitions.isEmpty() && member.isHungry()) {
-            fetch(member.credit().reserve(MOST_RECORDS, MOST_BYTES, 1));
+        } else if (!isFetching && !partitions.isEmpty() && member.canReceive()) {
+            fetch(member.credit().reserve(MAX_RECORDS, MAX_BYTES, 1));
         }
     }
 
@@ -249,7 +249,10 @@ final class ShareLine {
                 .map(ShareAcknowledgeResponseData.class::cast);
     }
 
-    /** Sends the remaining acknowledgements and closes the session. The node then releases the other records to the group. */
+    /**
+     * Sends the queued acknowledgements and closes the share session. The node then releases the records that are still
+     * locked, so that other members get them.
+     */
     void close() {
         isClosed = true;
         if (epoch > 0) {

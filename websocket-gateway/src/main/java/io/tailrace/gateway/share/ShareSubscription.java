@@ -28,25 +28,30 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a share group that reads one topic for one client. It locks records when it sends them, up to the client's credit.
- * When it ends, its open records go to other members. It runs on the event loop of the client's socket.
+ * A member of a share group that reads one topic for one client. It locks records when it sends them, up to the
+ * client's credit. When it ends, its unacknowledged records go to other members. It runs on the event loop of the
+ * client's socket.
  */
 public final class ShareSubscription {
 
     private static final short FIND_VERSION = 4;
     private static final short HEARTBEAT_VERSION = 1;
     private static final int LEAVING = -1;
-    private static final long AGAIN_MS = 200;
+    private static final long RETRY_MS = 200;
 
     /** Receives records and notices for the client. */
     public interface Outlet {
 
         void opened();
 
-        /** @param records as JSON, to be sent as it is */
+        /**
+         * Sends locked records to the client.
+         *
+         * @param records the records as JSON, ready to be sent
+         */
         void deliver(int partition, int lockMs, String records, long bytes);
 
-        /** The membership has ended, or never began. */
+        /** Reports that the subscription could not join the group, or has lost its membership. */
         void refused(ErrorCode code, String text);
 
         /** Whether the socket is full. {@link #goOn} is called when it has room again. */
@@ -65,7 +70,7 @@ public final class ShareSubscription {
             Supplier<Optional<TopicImage>> topic,
             @Nullable TopicSchemas schemas) {
 
-        /** For records that are not decoded. */
+        /** Creates the parameters of a subscription whose records are not decoded with schemas. */
         public Wish(Visitor visitor, String group, String topicName, Supplier<Optional<TopicImage>> topic) {
             this(visitor, group, topicName, topic, null);
         }
@@ -116,8 +121,8 @@ public final class ShareSubscription {
         return outlet;
     }
 
-    /** Whether the client can take records now. */
-    boolean isHungry() {
+    /** Whether the client can take records now: it has credit left, and its socket is not full. */
+    boolean canReceive() {
         return !closed && credit.isLeft() && !outlet.isFull();
     }
 
@@ -142,12 +147,12 @@ public final class ShareSubscription {
         goOn();
     }
 
-    /** The socket takes bytes again. */
+    /** Resumes fetching. It is called when the socket is writable again, or the client has granted more credit. */
     public void goOn() {
         lines.values().forEach(ShareLine::turn);
     }
 
-    /** Leaves the group. Other members get the open records at once. */
+    /** Leaves the group. The records that the client has not acknowledged become available to other members at once. */
     public void close() {
         if (!closed) {
             closed = true;
@@ -191,7 +196,7 @@ public final class ShareSubscription {
                 return;
             }
             if (done.failed()) {
-                beatIn(AGAIN_MS);
+                beatIn(RETRY_MS);
                 return;
             }
             ShareGroupHeartbeatResponseData answer = done.result();
@@ -204,7 +209,7 @@ public final class ShareSubscription {
                 }
                 default -> {
                     if (error.exception() instanceof RetriableException) {
-                        timer = vertx.setTimer(AGAIN_MS, due -> findCoordinator());
+                        timer = vertx.setTimer(RETRY_MS, due -> findCoordinator());
                     } else {
                         refuse(error, answer.errorMessage() == null ? error.message() : answer.errorMessage());
                     }
@@ -262,7 +267,7 @@ public final class ShareSubscription {
     }
 
     void spreadLater() {
-        vertx.setTimer(AGAIN_MS, due -> {
+        vertx.setTimer(RETRY_MS, due -> {
             if (!closed) {
                 spread();
             }

@@ -16,7 +16,10 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.apache.kafka.common.protocol.Errors;
 
-/** A subscription in a consumer group: it runs the group member and reads the partitions that the coordinator assigns. */
+/**
+ * A subscription that is a member of a consumer group. It takes part in the group protocol, and reads the partitions
+ * that the coordinator assigns to it.
+ */
 public final class GroupSubscription implements GatewayMember.Listener {
 
     private final TopicImage topic;
@@ -28,7 +31,11 @@ public final class GroupSubscription implements GatewayMember.Listener {
     /** Receives the group's notices for the client. */
     public interface GroupOutlet {
 
-        /** @param withinMs the time in which to release the partitions; 0 if other members already own them */
+        /**
+         * Tells the client that the group takes these partitions away from it.
+         *
+         * @param withinMs the time in which the client must release the partitions; 0 if other members already own them
+         */
         void revoked(Set<Integer> partitions, long withinMs);
 
         /** The membership has failed, and the subscription has ended. */
@@ -36,9 +43,9 @@ public final class GroupSubscription implements GatewayMember.Listener {
     }
 
     /**
-     * What the client asked for.
+     * The parameters of a subscription in a consumer group.
      *
-     * @param from where to begin in partitions that the group has no commit for
+     * @param from where to begin in partitions for which the group has no committed offset
      */
     public record Wish(Visitor visitor, String group, TopicImage topic, From from) {}
 
@@ -66,12 +73,14 @@ public final class GroupSubscription implements GatewayMember.Listener {
         member.close();
     }
 
-    /** The client has released these partitions. */
+    /** Called when the client confirms that it has stopped processing these revoked partitions. */
     public void release(Set<Integer> partitions) {
         member.release(partitions);
     }
 
-    /** Durable when it completes; fails with an {@code ApiException}. */
+    /**
+     * Commits the group's offsets. The future completes when they are durable, or fails with an {@code ApiException}.
+     */
     public Future<Void> commit(Map<Integer, Position> offsets) {
         return offsets.keySet().stream().allMatch(member::owns)
                 ? member.commit(offsets)

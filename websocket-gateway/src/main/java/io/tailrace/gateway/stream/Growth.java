@@ -12,7 +12,10 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.Uuid;
 
-/** Notifies subscriptions to whole topics of added partitions. It handles a burst of cluster images as one. Belongs to one event loop. */
+/**
+ * Tells subscriptions that follow a whole topic when partitions are added to it. Several metadata changes in quick
+ * succession cause only one check. Belongs to one event loop.
+ */
 public final class Growth {
 
     private final MetadataView metadata;

@@ -25,14 +25,15 @@ public interface Outlet {
 
     void state(int partition, PartitionState state);
 
-    /** The topic is gone, and the subscription with it. */
+    /** Reports that the topic was deleted, which has ended the subscription. */
     void gone();
 
     /** Whether the socket is full. After returning true, the outlet must call {@link SubscriptionHost#socketDrained} when it has room. */
     boolean isFull();
 
     /**
-     * Reports the older records before the start of a {@code last} subscription. It is called before {@link #opened}.
+     * Tells the client of a subscription to the last N records where it can find older ones. It is called before
+     * {@link #opened}.
      */
     void history(Older older);
 

@@ -36,9 +36,9 @@ import org.jspecify.annotations.Nullable;
 public final class SubscriptionHost implements TailMember {
 
     private static final long RETRY_MS = 100;
-    private static final long LONGEST_RETRY_MS = 5_000;
+    private static final long MAX_RETRY_MS = 5_000;
 
-    /** How long to wait before looking again whether there is memory for further records. */
+    /** When slow clients hold all the memory for records, the subscription checks again after this time. */
     private static final long SHORTAGE_MS = 100;
 
     private final EventLoopServices loop;
@@ -51,7 +51,10 @@ public final class SubscriptionHost implements TailMember {
     /** Events that arrived while effects were being performed; null if there are none. */
     private @Nullable Deque<SubscriptionEvent<Buffer>> events;
 
-    /** Records that the client has not taken yet; null if it has taken all. */
+    /**
+     * The records that were written to a full socket and are counted in {@link HeldRecords} until it drains; null if
+     * there are none.
+     */
     private @Nullable List<Buffer> held;
 
     private boolean running;
@@ -63,7 +66,10 @@ public final class SubscriptionHost implements TailMember {
     /** Whether the subscriber was told its start positions. */
     private boolean confirmed;
 
-    /** The sum of the offsets in the last report of positions, which changes when any of them advances. */
+    /**
+     * The sum of the offsets that were last reported to the client. Comparing sums is a cheap way to see whether any
+     * position has advanced.
+     */
     private long reportedSum;
 
     /** A subscription that gets every record without delay. */
@@ -81,7 +87,10 @@ public final class SubscriptionHost implements TailMember {
         this.machine = new SubscriptionMachine<>(credit, pace);
     }
 
-    /** Also reads partitions that are added later, from their beginning. Call it before {@link #open}. */
+    /**
+     * Makes the subscription also read partitions that are added to the topic later, from their beginning. Call it
+     * before {@link #open}.
+     */
     public void follow() {
         partitions = topic.partitions().size();
         loop.growth().add(topic.id(), this);
@@ -100,7 +109,7 @@ public final class SubscriptionHost implements TailMember {
 
     public void open(Map<Integer, StartPoint> starts) {
         if (left) {
-            return; // the client disconnected during the look-up of the starts
+            return; // The client disconnected while the start positions were being looked up.
         }
         opened = true;
         loop.metrics().subscriptions(1);
@@ -111,13 +120,15 @@ public final class SubscriptionHost implements TailMember {
         on(new SubscriptionEvent.Opened<>(starts));
     }
 
-    /** Records that were found before the subscription began. */
+    /** Records of one partition that the search for the last N records found before the subscription opened. */
     public record Past(int partition, Chunk<Buffer> chunk) {}
 
     /**
-     * Opens with records that were already found. Those that exceed the credit or the socket's room are read again later.
+     * Opens the subscription, and first delivers records that a search has already found. Those for which the client
+     * has no credit or its socket has no room are read from the log again later.
      *
-     * @param past in delivery order; each chunk continues the previous one of its partition, and the first begins at the start
+     * @param past the records in delivery order. In each partition, the first chunk begins at the start position, and
+     *     each further chunk continues the previous one
      */
     public void open(Map<Integer, StartPoint> starts, List<Past> past) {
         on(new SubscriptionEvent.SocketFilled<>()); // Block reads until the records in `past` are delivered
@@ -133,7 +144,7 @@ public final class SubscriptionHost implements TailMember {
         }
     }
 
-    /** Tells the client about the older records before the start of a {@code last} subscription. */
+    /** Tells the client of a subscription to the last N records where it can find older ones. */
     public void history(Older older) {
         outlet.history(older);
     }
@@ -158,12 +169,12 @@ public final class SubscriptionHost implements TailMember {
         }
     }
 
-    /** Whether the client has gone, or has ended the subscription. */
+    /** Whether the subscription has ended, for example because the client unsubscribed or disconnected. */
     public boolean isClosed() {
         return left;
     }
 
-    /** Reads further partitions. */
+    /** Adds partitions to the subscription. */
     public void add(Map<Integer, StartPoint> starts) {
         on(new SubscriptionEvent.PartitionsAdded<>(starts));
     }
@@ -290,7 +301,7 @@ public final class SubscriptionHost implements TailMember {
                 outlet.gap(it.partition(), it.fromOffset(), it.toOffset(), it.reason());
             case SubscriptionEffect.TellState<Buffer> it -> outlet.state(it.partition(), it.state());
             case SubscriptionEffect.RetryLater<Buffer> it -> {
-                long mostMs = Math.min(LONGEST_RETRY_MS, RETRY_MS << Math.min(10, it.attempt()));
+                long mostMs = Math.min(MAX_RETRY_MS, RETRY_MS << Math.min(10, it.attempt()));
                 long delayMs = ThreadLocalRandom.current().nextLong(RETRY_MS, mostMs);
                 loop.vertx().setTimer(delayMs, timer -> on(new SubscriptionEvent.RetryDue<>(it.partition())));
             }
@@ -313,7 +324,10 @@ public final class SubscriptionHost implements TailMember {
         }
     }
 
-    /** Releases the subscription's resources. It also runs when the connection of an already ended subscription closes. */
+    /**
+     * Releases the subscription's resources. It may be called more than once, as when the topic is deleted and the
+     * connection closes later.
+     */
     private void leave() {
         releaseHeld();
         if (!left) {

@@ -48,14 +48,20 @@ public final class Handshakes {
                     + " add these lines to the location: proxy_set_header Upgrade $http_upgrade; proxy_set_header"
                     + " Connection \"upgrade\";";
 
-    /** {@code Retry-After} at the connection limit. It is fixed, as the time of the next disconnect is unknown. */
+    /**
+     * The {@code Retry-After} value, in seconds, when the connection limit is reached. It is a constant, because nobody
+     * knows when a connection will close.
+     */
     private static final int FULL_RETRY_S = 30;
 
-    /** {@code Retry-After} when the queue of handshakes is full; working it off takes about this long. */
+    /**
+     * The {@code Retry-After} value, in seconds, when the queue of handshakes is full. Processing a full queue takes
+     * about this long.
+     */
     private static final int BUSY_RETRY_S = 5;
 
     /** The close code for a page of an origin that is not allowed. Clients do not reconnect after it. */
-    private static final short STRANGER = 4403;
+    private static final short FORBIDDEN_ORIGIN = 4403;
 
     private final Vertx vertx;
     private final Shared shared;
@@ -112,8 +118,8 @@ public final class Handshakes {
     }
 
     /**
-     * Returns why a client may not use Kafka's protocol over a WebSocket, if so. That protocol can administer the
-     * cluster, so it needs either a login or an origin that may administer.
+     * Returns the reason why a client may not use Kafka's protocol over a WebSocket; empty if it may. That protocol can
+     * administer the cluster, so the node must require a login, or the page's origin must be allowed to administer.
      */
     private Optional<String> refusalToKafka(HttpServerRequest request) {
         if (reception.isLimitedToKeys(request)) {
@@ -178,7 +184,11 @@ public final class Handshakes {
         });
     }
 
-    /** @param unknown whether the client has yet to authenticate */
+    /**
+     * Upgrades the request to a WebSocket.
+     *
+     * @param unknown whether the client is not authenticated yet, and must send a token in its first frame
+     */
     private void open(HttpServerRequest request, SubProtocol spoken, Visitor visitor, boolean unknown) {
         Inflate inflate = spoken == SubProtocol.KAFKA ? null : agreed(request);
         // If the upgrade fails, the client has disconnected or has already received an error response.
@@ -187,7 +197,10 @@ public final class Handshakes {
                 .onFailure(lost -> LOG.debug("a WebSocket was gone before it was open", lost));
     }
 
-    /** Negotiates compression. Vert.x could do that, but would keep a compressor for each connection. */
+    /**
+     * Negotiates the compression extension, and returns the shared decompressor; null if the connection is not
+     * compressed. Vert.x could negotiate it, but would keep a compressor for each connection.
+     */
     private @Nullable Inflate agreed(HttpServerRequest request) {
         List<String> offers = request.headers().getAll("sec-websocket-extensions");
         if (shared.inflate() == null || !DeflateOffer.isAcceptable(String.join(",", offers))) {
@@ -223,7 +236,7 @@ public final class Handshakes {
                 Answers.error(ErrorCode.NOT_AUTHORIZED, text).put("type", "err").encode();
         request.toWebSocket()
                 .compose(socket -> socket.writeTextMessage(frame)
-                        .compose(written -> socket.close(STRANGER, "this origin is not admitted")))
+                        .compose(written -> socket.close(FORBIDDEN_ORIGIN, "this origin is not admitted")))
                 .onFailure(lost -> LOG.debug("a page that is not admitted went away", lost));
     }
 

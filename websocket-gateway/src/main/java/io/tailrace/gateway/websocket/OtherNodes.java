@@ -18,10 +18,15 @@ import org.jspecify.annotations.Nullable;
  */
 record OtherNodes(int nodeId, MetadataView metadata) {
 
-    /** The name under which nodes register their HTTP port. */
+    /** The listener name under which nodes register their HTTP port in the cluster metadata. */
     private static final String LISTENER = "WEBSOCKET";
 
-    /** @param dialled the address that the client used for this node; null if it named none */
+    /**
+     * Returns the WebSocket URLs of the other live nodes; empty if the client did not connect to this node's advertised
+     * address.
+     *
+     * @param dialled the address that the client used for this node; null if its request had no Host header
+     */
     List<String> seenFrom(@Nullable HostAndPort dialled) {
         Optional<Endpoint> here =
                 Optional.ofNullable(metadata.image().brokers().get(nodeId)).flatMap(OtherNodes::endpoint);

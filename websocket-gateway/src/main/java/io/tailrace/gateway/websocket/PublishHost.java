@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Performs the effects of a {@link PublishSession} on the client's current connection. Writes in progress continue after a disconnect, and the
- * next connection replaces this one.
+ * Performs the effects of a {@link PublishSession} for one connection of the client. Writes in progress continue after
+ * a disconnect. When the client reconnects, the new connection's instance takes the session over.
  */
 final class PublishHost implements PublishSession.Client {
 
@@ -40,7 +40,11 @@ final class PublishHost implements PublishSession.Client {
     private final Visitor visitor;
     private final PublishSession.Client client;
 
-    /** @param client may be called from any thread */
+    /**
+     * Connects a publish session to one of the client's connections.
+     *
+     * @param client sends frames on that connection; it may be called from any thread
+     */
     PublishHost(PublishSession session, Shared shared, Visitor visitor, PublishSession.Client client) {
         this.session = session;
         this.shared = shared;
@@ -58,12 +62,19 @@ final class PublishHost implements PublishSession.Client {
         client.probe(number);
     }
 
-    /** @param known producer id that the client has named, or -1 */
+    /**
+     * Attaches this connection to the session, replacing any earlier one.
+     *
+     * @param known the producer id that the client sent in its hello, or -1
+     */
     void connect(long known) {
         perform(() -> session.connect(this, known));
     }
 
-    /** Passes a client's event to the session. It is ignored if the client has reconnected elsewhere, as the client repeats it there. */
+    /**
+     * Passes an event from this connection to the session. The event is ignored if a newer connection has taken the
+     * session over, because the client resends its records there.
+     */
     void hear(PublishEvent event) {
         perform(() -> session.belongsTo(this) ? session.step(event) : List.of());
     }
@@ -76,7 +87,10 @@ final class PublishHost implements PublishSession.Client {
         perform(() -> session.step(event));
     }
 
-    /** Performs the effects of one step. Frames to the client keep their order; other effects are unordered. */
+    /**
+     * Runs one step of the session and performs its effects. Frames for the client are sent while holding the session's
+     * lock, so they keep their order; the other effects run afterwards.
+     */
     private void perform(Supplier<List<PublishEffect>> step) {
         List<PublishEffect> others = new ArrayList<>();
         synchronized (session) {

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The members of share groups on one WebSocket. */
+/** The share group subscriptions of one WebSocket, by subscription id. */
 final class ShareMembers {
 
     private final Shared shared;
@@ -29,7 +29,11 @@ final class ShareMembers {
     private final Consumer<ServerFrame> answer;
     private final Map<Long, ShareSubscription> members = new HashMap<>(2);
 
-    /** @param answer sends frames that need no credit */
+    /**
+     * Starts without any subscriptions.
+     *
+     * @param answer sends responses and errors, which are not subject to the client's credit
+     */
     ShareMembers(Shared shared, SocketWriter writer, Consumer<ServerFrame> answer) {
         this.shared = shared;
         this.writer = writer;

@@ -33,10 +33,13 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
-/** The presence state of one WebSocket: its own members, and the rooms that it watches. */
+/**
+ * The presence state of one WebSocket: the entries that its subscriptions have in presence lists, and the presence
+ * lists that it watches.
+ */
 public final class SocketPresence {
 
-    /** The length of a member id, which is enough to be unique in a cluster. */
+    /** The length of a member id in bytes. 96 bits of a hash make a collision within a cluster negligible. */
     private static final int ID_BYTES = 12;
 
     public static final String FULL = "too many subscribers are present; subscribe without presence";
@@ -53,8 +56,11 @@ public final class SocketPresence {
     private final String secret;
 
     /**
-     * @param answer sends frames that need no credit
-     * @param session identifies the client on other nodes; empty for none
+     * Starts without any entries or watches.
+     *
+     * @param answer sends responses and errors, which are not subject to the client's credit
+     * @param session the client's session id, which keeps its member ids the same when it reconnects to any node; empty
+     *     for none
      */
     SocketPresence(Shared shared, SocketWriter writer, Consumer<ServerFrame> answer, String session) {
         this.secret = session.isEmpty() ? UUID.randomUUID().toString() : session;
@@ -78,8 +84,10 @@ public final class SocketPresence {
     }
 
     /**
-     * @param secret the value from which the member's id is derived. Only the client and this server know it, so others
-     *     cannot derive the same id
+     * Creates a subscriber's entry for a presence list.
+     *
+     * @param secret the value from which the member's id is derived. Only the client and this server know it, so no
+     *     other client can obtain the same id
      */
     public static Member member(String secret, TopicImage topic, Filter filter, String data, Visitor visitor) {
         Room room = new Room(topic.id(), filter.key());
@@ -108,7 +116,10 @@ public final class SocketPresence {
         }
     }
 
-    /** Sends a signal to a room, if the client may write a record with the signal's key. */
+    /**
+     * Sends a signal, a message that is not stored, to the watchers of a topic or key. The client must be allowed to
+     * write a record with that key.
+     */
     void signal(ClientFrame.Signal frame, Visitor visitor) {
         TopicFinder.Found found = shared.topics().find(frame.topic(), visitor, AclOperation.WRITE);
         TopicImage topic = found.topic();
@@ -169,7 +180,10 @@ public final class SocketPresence {
         }
     }
 
-    /** A room, or the reason why the client may not see it. */
+    /**
+     * The result of {@link #find}: the room, which identifies a presence list, or null with the reason why the client
+     * may not see that list.
+     */
     public record Found(@Nullable Room room, ErrorCode error, String text) {}
 
     /** Returns the presence room of a topic or key, if the client may read its records. */
@@ -218,12 +232,16 @@ public final class SocketPresence {
         }
     }
 
-    /** The socket takes bytes again. */
+    /** Called when the socket is writable again. Sends the changes of presence lists that were held back. */
     void drained() {
         watches.values().forEach(Watch::tell);
     }
 
-    /** @param forGood whether the client has announced that it will not reconnect */
+    /**
+     * Removes this socket's entries from presence lists, and ends its watches.
+     *
+     * @param forGood whether the client has announced that it will not reconnect
+     */
     void close(boolean forGood) {
         members.values().forEach(member -> shared.presence().leave(member.id(), forGood));
         members.clear();

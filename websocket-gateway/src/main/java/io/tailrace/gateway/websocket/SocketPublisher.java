@@ -29,7 +29,11 @@ final class SocketPublisher {
     private final @Nullable PublishHost publishing;
     private final PublishWindow window;
 
-    /** @param publishing runs the client's publish session; null if it named none */
+    /**
+     * Creates the publisher of one WebSocket.
+     *
+     * @param publishing runs the client's publish session; null if the client's hello named no session
+     */
     SocketPublisher(Shared shared, WebSocketSession socket, @Nullable PublishHost publishing) {
         this.shared = shared;
         this.socket = socket;
@@ -111,7 +115,7 @@ final class SocketPublisher {
         }
     }
 
-    /** Publishes a record of a client without a session. */
+    /** Writes a record for a client that has no publish session, so a resent record may be written twice. */
     private void publish(TopicImage topic, long seq, NewRecord record) {
         shared.loop().publisher().write(topic, List.of(record)).onSuccess(results -> {
             window.leave(record.bytes());

@@ -39,19 +39,29 @@ final class SocketSubscriptions {
     private final Map<Long, GroupSubscription> groups = new HashMap<>(2);
     private final Supplier<SocketPresence> presence;
 
-    /** The presence state of the subscriptions that are listed; null while none is. */
+    /** The socket's presence state; null until one of the subscriptions appears in a presence list. */
     private @Nullable SocketPresence visible;
 
-    /** The subscriptions that a token restricts; null while there are none. */
+    /**
+     * The subscriptions that were opened with a token, which must be checked again when the token changes; null while
+     * there are none.
+     */
     private @Nullable Map<Long, Limited> limited;
 
-    /** @param shown the filter as restricted by the token */
+    /**
+     * A subscription that was opened with a token.
+     *
+     * @param wanted the filter that the client asked for
+     * @param shown that filter, restricted to the keys that the token allows
+     */
     private record Limited(String topic, Filter wanted, Filter shown) {}
 
     /**
+     * Starts without any subscriptions.
+     *
      * @param binary whether the client accepts binary messages
-     * @param answer sends frames that need no credit
-     * @param presence for subscriptions that appear in presence lists
+     * @param answer sends responses and errors, which are not subject to the client's credit
+     * @param presence supplies the socket's presence state, for subscriptions that appear in presence lists
      */
     SocketSubscriptions(
             Shared shared,
@@ -74,7 +84,10 @@ final class SocketSubscriptions {
         return hosts.containsKey(id);
     }
 
-    /** Opens a subscription. Its id must be free. */
+    /**
+     * Opens a subscription, or sends the client an error. The caller has checked that the subscription's id is not in
+     * use.
+     */
     void open(ClientFrame.Subscribe frame, Visitor visitor) {
         long id = frame.id();
         boolean batches = frame.format() == Format.BATCHES;
@@ -171,7 +184,10 @@ final class SocketSubscriptions {
         answer.accept(new ServerFrame.Failed(OptionalLong.of(id), OptionalLong.empty(), code, text));
     }
 
-    /** Removes a subscription, as the client has unsubscribed, its topic was deleted, or its group rejected it. */
+    /**
+     * Removes a subscription. It is called when the client unsubscribes, when the topic is deleted, and when the
+     * consumer group rejects the member.
+     */
     void close(long id) {
         SubscriptionHost host = hosts.remove(id);
         if (host != null) {
@@ -236,7 +252,7 @@ final class SocketSubscriptions {
         });
     }
 
-    /** The socket takes bytes again. */
+    /** Called when the socket is writable again, so that the subscriptions resume reading. */
     void drained() {
         List.copyOf(hosts.values()).forEach(SubscriptionHost::socketDrained);
     }

@@ -16,7 +16,7 @@ public enum SubProtocol {
     /** The client offers none of the sub-protocols of this path. */
     NONE("", ""),
 
-    /** The path has no WebSocket. */
+    /** No WebSocket is served at the requested path. */
     NOWHERE("", "");
 
     private final String text;
@@ -45,10 +45,11 @@ public enum SubProtocol {
     }
 
     /**
-     * Selects the first of the client's sub-protocols that the server supports; it must belong to this path. A client that names none gets the
-     * path's own.
+     * Selects the first of the client's sub-protocols that the server supports, and returns {@link #NONE} if that one
+     * belongs to another path. A client that names no sub-protocol gets the path's default.
      *
-     * @param wanted the header's value: names, separated by commas
+     * @param wanted the value of the header {@code Sec-WebSocket-Protocol}: names, separated by commas; null if it is
+     *     absent
      */
     static SubProtocol at(@Nullable String path, @Nullable String wanted) {
         List<SubProtocol> there =

@@ -40,8 +40,10 @@ final class WebSocketOutlet implements Outlet, GroupSubscription.GroupOutlet {
     private @Nullable Older older;
 
     /**
+     * Creates the output of the subscription with this id.
+     *
      * @param view the encoding of the delivered records
-     * @param member the subscriber's id in presence lists; empty if it is in none
+     * @param member the subscriber's id in presence lists; empty if it is not listed
      */
     WebSocketOutlet(SocketWriter writer, long id, Uuid topicId, View view, String member, Runnable onGone) {
         this.member = member;

@@ -47,14 +47,17 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     private final SocketWriter writer;
     private final Shared shared;
 
-    /** This and the following fields are null until they are needed, to keep idle connections small. */
+    /**
+     * This field and the next ones are null until the client uses the feature, so that idle connections take little
+     * memory.
+     */
     private @Nullable SocketSubscriptions subscriptions;
 
     private @Nullable ShareMembers shares;
     private @Nullable SocketPresence presence;
     private @Nullable SocketPublisher publisher;
 
-    /** Runs the client's publish session; null if it named none. */
+    /** Runs the client's publish session; null if the client's hello named no session. */
     private @Nullable PublishHost publishing;
 
     private Visitor visitor;
@@ -62,24 +65,31 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     /** Whether the client has yet to authenticate. */
     private boolean unknown;
 
-    /** The frames received while the token of a hello is being verified; otherwise null. */
+    /**
+     * The frames that arrived while {@link #holdUntil} waits for a future, to be handled afterwards; null when it does
+     * not wait.
+     */
     private @Nullable List<Supplier<ClientFrame>> held;
 
     /** The addresses of other nodes, for the welcome frame. */
     private List<String> otherNodes;
 
-    /** The id of the client's session; empty if it named none. */
+    /** The session id from the client's hello; empty if the hello had none. */
     private String session = "";
 
-    /** Whether the client has closed the socket and does not come back. */
+    /** Whether the client closed the socket with a normal status code, which means that it will not reconnect. */
     private boolean leavesForGood;
 
     private boolean greeted;
-    private boolean deaf;
-    private long heardMs = System.currentTimeMillis();
-    private final long sinceMs = heardMs;
+    private boolean readingPaused;
+    private long lastReceivedMs = System.currentTimeMillis();
+    private final long sinceMs = lastReceivedMs;
 
-    /** @param unknown whether the first frame must authenticate the client with a token */
+    /**
+     * Creates the session of a WebSocket that has just been opened.
+     *
+     * @param unknown whether the client is not authenticated yet, and must send a token in its first frame
+     */
     WebSocketSession(
             FrameSocket socket,
             boolean binary,
@@ -157,7 +167,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
 
     @Override
     public void onPong(ByteBuf content) {
-        heardMs = System.currentTimeMillis();
+        lastReceivedMs = System.currentTimeMillis();
         if (publishing != null && content.readableBytes() == Long.BYTES) {
             publishing.hear(new PublishEvent.Heard(content.getLong(content.readerIndex())));
         }
@@ -182,7 +192,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         if (socket.isClosed() && shared.reception().isRevoked(visitor)) {
             return;
         }
-        heardMs = System.currentTimeMillis();
+        lastReceivedMs = System.currentTimeMillis();
         if (held != null) {
             held.add(parser);
             return;
@@ -274,7 +284,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
             welcome(hello, bearer);
             return;
         }
-        // The identity provider's keys are being fetched.
+        // The token cannot be verified until the identity provider's keys have been fetched.
         holdUntil(bearer.get(), () -> welcome(hello, bearer));
     }
 
@@ -289,7 +299,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
             List<Supplier<ClientFrame>> later = held == null ? List.of() : held;
             held = null;
             if (!socket.isClosed()) {
-                if (!deaf) {
+                if (!readingPaused) {
                     socket.resume();
                 }
                 next.run();
@@ -362,11 +372,12 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
                 entered.map(PublishSessions.Entered::resumed),
                 visitor.untilMs() == Visitor.FOREVER ? Optional.empty() : Optional.of(visitor.untilMs()),
                 otherNodes));
-        otherNodes = List.of(); // keeps idle connections small
+        // The list is no longer needed; release it, so that idle connections take little memory.
+        otherNodes = List.of();
         entered.ifPresent(it -> {
             PublishHost host = new PublishHost(it.session(), shared, visitor, this);
             publishing = host;
-            publisher = null; // Drop any publisher that an invalid frame before hello has created without the session
+            publisher = null; // An invalid frame before the hello may have created a publisher that lacks the session.
             host.connect(named.orElseThrow().producerId());
         });
     }
@@ -385,10 +396,14 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         });
     }
 
-    /** Whether a subscription with this id can be added. If not, the client gets an error. */
+    /**
+     * Returns true if the id is unused and the connection is below its limit of subscriptions. Otherwise it sends the
+     * client an error and returns false.
+     */
     private boolean isFree(long id) {
         if (isInUse(id)) {
-            // The error has no id, as that would refer to the open subscription, which continues.
+            // Leave the id out of the error, or the client would think that its open subscription with that id has
+            // failed.
             answer(new ServerFrame.Failed(
                     OptionalLong.empty(), OptionalLong.empty(), ErrorCode.BAD_FRAME, "id " + id + " is in use"));
             return false;
@@ -414,16 +429,16 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     void answer(ServerFrame frame) {
         if (!socket.isClosed()) {
             writer.send(frame);
-            if (writer.isFull() && !deaf) {
-                deaf = true;
+            if (writer.isFull() && !readingPaused) {
+                readingPaused = true;
                 socket.pause();
             }
         }
     }
 
     private void onDrained() {
-        if (deaf) {
-            deaf = false;
+        if (readingPaused) {
+            readingPaused = false;
             if (held == null) {
                 socket.resume();
             }
@@ -441,12 +456,12 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
 
     @Override
     public void pulse(long nowMs) {
-        if (nowMs - heardMs > SILENCE_MS || (!greeted && nowMs - sinceMs > HELLO_MS)) {
+        if (nowMs - lastReceivedMs > SILENCE_MS || (!greeted && nowMs - sinceMs > HELLO_MS)) {
             socket.close(FrameSocket.GOING_AWAY, "nothing was heard");
         } else if (visitor.isOver(nowMs)) {
             turnAway("the token has expired; send hello with a new one before that");
         } else {
-            // If the ping cannot be written, the socket closes, or the silence check above closes it.
+            // A failed ping needs no handling: the socket closes itself, or the timeout above closes it later.
             writer.ping();
             reportPositions();
         }
@@ -465,7 +480,10 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         }
     }
 
-    /** Counts a record or signal, and stops reading from the client while its user is above the rate limit. */
+    /**
+     * Charges one record or signal to the user's rate limit, and stops reading from the socket while the user is above
+     * that limit.
+     */
     void throttle() {
         long waitMs = shared.loop().users().rates().charge(visitor, 1, System.nanoTime());
         if (waitMs > 0 && held == null) {

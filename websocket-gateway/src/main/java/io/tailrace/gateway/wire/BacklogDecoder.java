@@ -20,9 +20,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Turns stored batches into one chunk for each of many lagging readers, at any position in the batches. It decompresses
- * each record once, looks up its readers by key, and encodes it once for each encoding. It is used once, on a worker.
+ * each record once, looks up its readers by key, and encodes it once for each encoding. An instance decodes one read of
+ * the log, on a worker thread.
  *
- * <p>The output of one call is limited, as in {@link SharedDecoder}.
+ * <p>The size of the output is limited, so decoding may stop before the end of the batches.
  *
  * <p>Only the first reader's position was checked against the log. Another position is accepted if the log has the
  * reader's leader epoch at that offset, since an epoch has only one history. A reader that fails this check gets
@@ -34,10 +35,10 @@ public final class BacklogDecoder {
     static final int PASS_BYTES = 1 << 20;
 
     /**
-     * The hard limit of the encoded output, even in the middle of a record's readers. It is exceeded by at most one
-     * record.
+     * The hard limit of the encoded output. Unlike {@link #PASS_BYTES}, it also applies while one record is being
+     * copied for many readers. The output exceeds it by at most one record.
      */
-    static final int MOST_BYTES = 8 << 20;
+    static final int MAX_BYTES = 8 << 20;
 
     private static final Buffer NOTHING = Buffer.buffer(0);
 
@@ -51,13 +52,13 @@ public final class BacklogDecoder {
     /** The number of readers whose start offset the scan has reached. */
     private int reached;
 
-    /** The number of those readers whose chunk still has room. */
+    /** The number of readers whose start offset the scan has reached, and whose chunk is not full yet. */
     private int open;
 
     private long bytes;
 
     /**
-     * A lagging reader. Equal readers get the same chunk.
+     * A subscriber that is behind the end of the log. Subscribers with equal values here share one chunk.
      *
      * @param grant the chunk's size limit; a larger first record is still included
      */
@@ -81,6 +82,8 @@ public final class BacklogDecoder {
     }
 
     /**
+     * Prepares the decoding of one read of the log.
+     *
      * @param readers the readers; none is at an offset before {@code from}, and those at that offset have its leader
      *     epoch or none
      * @param from where the log was read: the first reader's position
@@ -103,7 +106,8 @@ public final class BacklogDecoder {
     public record Pass(Position next, Map<Reader, Chunk<Buffer>> chunks) {}
 
     /**
-     * Decodes batches for readers that want records, or slices them for readers that want stored batches. All readers must want the same.
+     * Returns a chunk for each reader: of decoded records, or of slices of the stored batches if the readers want
+     * those. The two kinds of readers must not be mixed in one call.
      *
      * @param readers as in {@link #BacklogDecoder}
      */
@@ -163,7 +167,8 @@ public final class BacklogDecoder {
     }
 
     /**
-     * Activates the readers at or before this offset.
+     * Starts offering records to the readers whose start is at or before this offset, if their leader epoch matches the
+     * log's.
      *
      * @param at the position of the scan
      */
@@ -189,7 +194,7 @@ public final class BacklogDecoder {
             return;
         }
         ChunkWriter writer = sink.writer;
-        if (bytes >= MOST_BYTES || (writer != null && writer.isFull(sink.reader.grant, size))) {
+        if (bytes >= MAX_BYTES || (writer != null && writer.isFull(sink.reader.grant, size))) {
             sink.stop = scan.position();
             open--;
             return;

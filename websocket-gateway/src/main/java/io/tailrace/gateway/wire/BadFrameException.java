@@ -26,17 +26,19 @@ public final class BadFrameException extends RuntimeException {
         this(ErrorCode.BAD_FRAME, message);
     }
 
-    /** An invalid request. */
+    /** Returns an exception with the error code {@code BAD_FRAME} and this message for the client. */
     public static BadFrameException of(String message) {
         return new BadFrameException(message);
     }
 
-    /** Returns a copy that names the subscription that the frame tried to open. */
+    /** Returns a copy of this exception with the id of the subscription that the invalid frame tried to open. */
     BadFrameException ofSubscription(long named) {
         return new BadFrameException(code, text(), OptionalLong.of(named), OptionalLong.empty());
     }
 
-    /** Returns a copy that names the sequence number of the record or commit. */
+    /**
+     * Returns a copy of this exception with the sequence number that the client gave to the invalid record or commit.
+     */
     BadFrameException ofSequence(long named) {
         return new BadFrameException(code, text(), OptionalLong.empty(), OptionalLong.of(named));
     }
@@ -45,12 +47,12 @@ public final class BadFrameException extends RuntimeException {
         return code;
     }
 
-    /** The subscription that was to be opened, if the frame named it. */
+    /** Returns the id of the subscription that the invalid frame tried to open; empty if it is unknown. */
     public OptionalLong id() {
         return id;
     }
 
-    /** The record or commit that the frame was about, if it named it. */
+    /** Returns the client's sequence number of the invalid record or commit; empty if it is unknown. */
     public OptionalLong seq() {
         return seq;
     }

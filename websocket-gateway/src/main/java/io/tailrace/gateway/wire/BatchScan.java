@@ -18,17 +18,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Iterates over the committed records of stored batches. It decompresses them, and skips records before the position, transaction markers and
- * aborted records.
+ * Iterates over the committed records of stored batches. It decompresses them, and skips records before the position,
+ * transaction markers and aborted records.
  *
- * <p>It decompresses record by record, so a small batch that expands to gigabytes costs only as much as is read. It is used once, on a worker.
+ * <p>It decompresses record by record, so a small batch that expands to gigabytes costs only as much as is read. An
+ * instance scans one read of the log, on a worker thread.
  */
 final class BatchScan {
 
     private static final Logger LOG = LoggerFactory.getLogger(BatchScan.class);
 
-    /** The largest decompressed record. A megabyte may expand to a gigabyte, and several records are in memory at a time, in several forms. */
-    static final int MOST_RECORD_BYTES = Math.clamp(Runtime.getRuntime().maxMemory() / 32, 8 << 20, 1 << 28);
+    /**
+     * The maximum size of a decompressed record; a larger one is skipped with the rest of its batch. It is a small
+     * fraction of the heap, because several records are in memory at a time, each in several encodings.
+     */
+    static final int MAX_RECORD_BYTES = Math.clamp(Runtime.getRuntime().maxMemory() / 32, 8 << 20, 1 << 28);
 
     private final BufferSupplier buffers = BufferSupplier.create();
     private final FramedRecord.Wrapper frames = new FramedRecord.Wrapper();
@@ -38,7 +42,11 @@ final class BatchScan {
     /** The next offset that the visitor needs. */
     private long wanted;
 
-    /** @param aborted the aborted transactions that the read returned */
+    /**
+     * Creates a scan that starts at the given position.
+     *
+     * @param aborted the aborted transactions that the read of the log returned
+     */
     BatchScan(Position from, List<AbortedTransaction> aborted) {
         this.position = from;
         this.committed = new Committed(aborted);
@@ -47,21 +55,33 @@ final class BatchScan {
     /** Receives records in offset order. */
     interface Visitor {
 
-        /** False to stop before this record. */
+        /**
+         * Handles one record. Returns false to reject it and stop the scan, whose position then stays before this
+         * record.
+         */
         boolean visit(Record record);
 
-        /** Returns the first offset from this one on whose record is needed. The scan skips those before it. */
+        /**
+         * Returns the lowest offset, at or after the given one, whose record the visitor needs. The scan skips the
+         * records in between.
+         */
         default long firstWanted(long offset) {
             return offset;
         }
     }
 
-    /** Returns the position after the last accepted record and the skipped offsets that follow it. */
+    /**
+     * Returns where a later scan would continue: after the last record that the visitor accepted, and after any offsets
+     * that were skipped since.
+     */
     Position position() {
         return position;
     }
 
-    /** False if the visitor stopped. */
+    /**
+     * Passes the committed records of the batches to the visitor. Returns false if the visitor stopped the scan before
+     * the end.
+     */
     boolean run(ByteBuffer batches, Visitor visitor) {
         RecordBatchView view = new RecordBatchView().over(batches);
         for (RecordBatch batch : MemoryRecords.readableRecords(batches).batches()) {
@@ -107,7 +127,7 @@ final class BatchScan {
     private boolean runCompressed(RecordBatch batch, RecordBatchView view, Visitor visitor) {
         SnappyBlocks.check(view);
         long last = batch.lastOffset();
-        try (CloseableIterator<Record> records = batch.streamingIterator(buffers, MOST_RECORD_BYTES)) {
+        try (CloseableIterator<Record> records = batch.streamingIterator(buffers, MAX_RECORD_BYTES)) {
             while (wanted <= last && records.hasNext()) {
                 Record record = records.next();
                 if (record.offset() >= wanted && !visit(record, batch.partitionLeaderEpoch(), visitor)) {

@@ -36,8 +36,8 @@ public final class BinaryFrames {
     static final int PUBBED = 4;
     static final int BATCHES = 5;
 
-    private static final long LARGEST = 1L << 53;
-    private static final int MOST_HEADERS = 10_000;
+    private static final long MAX_NUMBER = 1L << 53;
+    private static final int MAX_HEADERS = 10_000;
 
     private BinaryFrames() {}
 
@@ -65,7 +65,7 @@ public final class BinaryFrames {
                 : null;
     }
 
-    /** Reads what a client sent; throws {@link BadFrameException}. */
+    /** Parses a binary message from a client. Throws {@link BadFrameException} if it is not a valid frame. */
     public static ClientFrame parse(ByteBuffer message) {
         Reader in = new Reader(message);
         int type = in.octet();
@@ -99,8 +99,8 @@ public final class BinaryFrames {
         byte[] key = in.bytes();
         byte[] value = in.bytes();
         long count = in.number();
-        if (count > MOST_HEADERS) {
-            throw new BadFrameException("more than " + MOST_HEADERS + " headers");
+        if (count > MAX_HEADERS) {
+            throw new BadFrameException("more than " + MAX_HEADERS + " headers");
         }
         List<NewRecord.Header> headers = new ArrayList<>();
         for (long i = 0; i < count; i++) {
@@ -109,7 +109,10 @@ public final class BinaryFrames {
         return new ClientFrame.Publish(seq, topic, new NewRecord(partition, key, value, List.copyOf(headers)));
     }
 
-    /** Reads a message, and allocates no more than the message contains. */
+    /**
+     * Reads the fields of an untrusted message. It checks each length against the remaining bytes, so a false length
+     * cannot cause a large allocation.
+     */
     private record Reader(ByteBuffer in) {
 
         int octet() {
@@ -125,7 +128,7 @@ public final class BinaryFrames {
                 int octet = octet();
                 value |= (long) (octet & 0x7F) << shift;
                 if (octet < 0x80) {
-                    if (value > LARGEST) {
+                    if (value > MAX_NUMBER) {
                         break;
                     }
                     return value;

@@ -8,7 +8,10 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
-/** Writes a record in the form of {@link BinaryFrames}. Its length comes first, so that a reader can skip fields of later versions. */
+/**
+ * Writes a record in the binary format that {@link BinaryFrames} describes. The record's length comes first, so that a
+ * client can skip fields that later versions add.
+ */
 final class BinaryRecord {
 
     private BinaryRecord() {}

@@ -12,13 +12,16 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
-/** Writes consecutive chunks of one partition in one encoding. Not thread-safe. */
+/** Encodes the records of one partition into consecutive chunks, for one encoding. Not thread-safe. */
 final class ChunkWriter {
 
-    /** An upper estimate of the framing bytes that a chunk with a single record needs. */
-    private static final int AROUND_BYTES = 256;
+    /**
+     * An upper estimate of the bytes that a chunk of one record needs in addition to the record's key, value and
+     * headers.
+     */
+    private static final int OVERHEAD_BYTES = 256;
 
-    private static final int MOST_AT_FIRST = 1 << 20;
+    private static final int MAX_INITIAL_BYTES = 1 << 20;
     private static final FrameBytes NOTHING = new FrameBytes(0);
 
     private final PartitionKey partition;
@@ -45,7 +48,10 @@ final class ChunkWriter {
         this.from = from;
     }
 
-    /** Whether another record of this size would exceed the grant. The first record always fits. */
+    /**
+     * Whether adding a record of this size would make the chunk exceed the credit that was reserved for it. The first
+     * record of a chunk always fits.
+     */
     boolean isFull(Credit.Grant grant, long size) {
         return count > 0 && (count >= grant.records() || bytes + size > grant.bytes());
     }
@@ -74,7 +80,7 @@ final class ChunkWriter {
 
     private void begin(long size) {
         if (count == 0) {
-            out = new FrameBytes((int) Math.min(MOST_AT_FIRST, AROUND_BYTES + size));
+            out = new FrameBytes((int) Math.min(MAX_INITIAL_BYTES, OVERHEAD_BYTES + size));
             encoding.begin(out, partition.partition());
         } else {
             encoding.separate(out);
@@ -110,7 +116,7 @@ final class ChunkWriter {
         return chunk;
     }
 
-    /** Bytes of key, value, header names and header values. */
+    /** Returns the total size of a record's key, value, header names and header values. */
     static long payload(Record record) {
         long size = (long) Math.max(0, record.keySize()) + Math.max(0, record.valueSize());
         for (Header header : record.headers()) {

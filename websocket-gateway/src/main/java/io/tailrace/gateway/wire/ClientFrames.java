@@ -26,20 +26,26 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Reads frames of {@code tailrace.v1.json}; throws {@link BadFrameException} on anything else. */
+/**
+ * Parses the JSON frames that clients send in {@code tailrace.v1.json}. Invalid input causes a
+ * {@link BadFrameException}.
+ */
 public final class ClientFrames {
 
     private static final Set<String> RECORD = Set.of("partition", "key", "value", "headers", "encode");
 
-    /** Clients choose a session id at random, long enough that it cannot be guessed. */
+    /**
+     * The format of a session id. The client chooses the id at random, and the minimum length makes it impossible to
+     * guess.
+     */
     private static final Pattern SESSION = Pattern.compile("[A-Za-z0-9_-]{16,64}");
 
-    private static final int LONGEST_NAME = 200;
+    private static final int MAX_NAME_LENGTH = 200;
 
-    private static final int MOST_LAST = 1_000;
+    private static final int MAX_LAST = 1_000;
 
     /** The maximum sampling interval. A longer one is reduced to it. */
-    private static final long LONGEST_PAUSE_MS = 3_600_000;
+    private static final long MAX_PAUSE_MS = 3_600_000;
 
     private ClientFrames() {}
 
@@ -115,7 +121,7 @@ public final class ClientFrames {
         };
     }
 
-    /** The records in the body of a POST: one object, or an array of them. */
+    /** Parses the records in the body of a POST request, which is one JSON object or an array of them. */
     public static List<NewRecord> records(String text) {
         Object json = ExactJson.parse(text);
         if (json instanceof JsonObject object) {
@@ -147,7 +153,7 @@ public final class ClientFrames {
                 name);
     }
 
-    /** Checks the name of a session. */
+    /** Returns the session id if its format is valid, and throws {@link BadFrameException} otherwise. */
     public static String session(String session) {
         if (!SESSION.matcher(session).matches()) {
             throw new BadFrameException("\"session\" must be 16 to 64 letters, digits, hyphens or underscores");
@@ -157,9 +163,9 @@ public final class ClientFrames {
 
     /** Checks a client's name, which operators see in lists and logs. */
     static String name(String name) {
-        if (name.isBlank() || name.length() > LONGEST_NAME || name.chars().anyMatch(Character::isISOControl)) {
+        if (name.isBlank() || name.length() > MAX_NAME_LENGTH || name.chars().anyMatch(Character::isISOControl)) {
             throw new BadFrameException(
-                    "\"name\" must have 1 to " + LONGEST_NAME + " characters, and no control characters");
+                    "\"name\" must have 1 to " + MAX_NAME_LENGTH + " characters, and no control characters");
         }
         return name;
     }
@@ -174,7 +180,7 @@ public final class ClientFrames {
                 return id;
             }
         } catch (NumberFormatException notOurs) {
-            // reported below
+            // The exception below reports this case too.
         }
         throw new BadFrameException(ErrorCode.INVALID_TOKEN, "not a producer of this server");
     }
@@ -230,7 +236,9 @@ public final class ClientFrames {
         return presence.has("data") ? PresenceJson.of(presence) : PresenceJson.NONE;
     }
 
-    /** Parses a key in the same forms as a filter does; null for none. */
+    /**
+     * Parses a record key from a JSON value, accepting the same forms as the key of a filter. Returns null for null.
+     */
     public static @Nullable ByteBuffer key(@Nullable Object key) {
         return key == null ? null : Filters.bytes("key", key);
     }
@@ -257,7 +265,7 @@ public final class ClientFrames {
         return switch (mode) {
             case "all" -> Pace.ALL;
             case "latest-per-key" -> new Pace(true, 0);
-            case "sample" -> new Pace(true, Math.clamp(everyMs.getAsLong(), 1, LONGEST_PAUSE_MS));
+            case "sample" -> new Pace(true, Math.clamp(everyMs.getAsLong(), 1, MAX_PAUSE_MS));
             default -> throw new BadFrameException("\"mode\" must be \"all\", \"latest-per-key\" or \"sample\"");
         };
     }
@@ -268,7 +276,10 @@ public final class ClientFrames {
         return partitions;
     }
 
-    /** Parses a commit of offsets or of resume tokens. A token supplies its offset and epoch. */
+    /**
+     * Parses a commit frame, which gives its positions as plain offsets or as resume tokens. A token also supplies the
+     * leader epoch.
+     */
     private static ClientFrame commit(JsonFields fields) {
         Map<Integer, Position> offsets = new TreeMap<>();
         if (fields.has("offsets")) {
@@ -311,10 +322,13 @@ public final class ClientFrames {
         throw badFrom();
     }
 
-    /** A start with the newest records, followed by live ones. */
+    /**
+     * Checks the count, and returns the start that delivers the newest {@code count} records and then continues with
+     * new ones.
+     */
     private static From last(long count) {
-        if (count < 1 || count > MOST_LAST) {
-            throw new BadFrameException("\"last\" must be from 1 to " + MOST_LAST);
+        if (count < 1 || count > MAX_LAST) {
+            throw new BadFrameException("\"last\" must be from 1 to " + MAX_LAST);
         }
         return new From.Last((int) count);
     }
@@ -324,7 +338,10 @@ public final class ClientFrames {
         return Filters.parse(text);
     }
 
-    /** Parses a start from a query parameter: a name, or an object as JSON text. */
+    /**
+     * Parses where a subscription starts from the text of a query parameter: {@code earliest}, {@code latest} or a JSON
+     * object.
+     */
     public static From fromText(String text) {
         return text.startsWith("{") ? from(JsonFields.parse(text).object()) : from(text);
     }

@@ -10,8 +10,8 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 
 /**
- * Selects the stored batches for readers of committed records: no transaction markers and no aborted batches. Call it for each batch of one
- * read, in offset order.
+ * Decides which stored batches must be hidden from readers of committed records: transaction markers and batches of
+ * aborted transactions. {@link #hides} must be called for each batch of one read, in offset order.
  */
 public final class Committed {
 
@@ -19,7 +19,11 @@ public final class Committed {
     private final Set<Long> aborting = new HashSet<>();
     private int abortedSeen;
 
-    /** @param aborted the aborted transactions that the read returned */
+    /**
+     * Creates the filter for one read of the log.
+     *
+     * @param aborted the aborted transactions that the read returned
+     */
     public Committed(List<AbortedTransaction> aborted) {
         this.aborted = aborted;
     }

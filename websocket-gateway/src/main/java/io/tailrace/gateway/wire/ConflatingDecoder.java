@@ -17,7 +17,7 @@ import org.apache.kafka.common.record.internal.Record;
 /**
  * Turns stored batches into one chunk with the last record of each key, in offset order. It stops when a further key
  * would exceed the subscriber's credit, which bounds its memory. Records without a key are treated as having the same
- * key. It is used once, on a worker.
+ * key. An instance decodes one read of the log, on a worker thread.
  */
 public final class ConflatingDecoder {
 
@@ -34,6 +34,8 @@ public final class ConflatingDecoder {
     private record Kept(Record record, long size) {}
 
     /**
+     * Prepares the decoding of one read of the log.
+     *
      * @param from the reader's position
      * @param grant the chunk's size limit; a larger first record is still included
      * @param aborted the aborted transactions that the read returned
@@ -47,7 +49,10 @@ public final class ConflatingDecoder {
         this.writer = new ChunkWriter(partition, view, from);
     }
 
-    /** Returns one chunk, or none if the position has not advanced. */
+    /**
+     * Returns one chunk with the last record of each key, or an empty list if the batches do not advance the reader's
+     * position.
+     */
     public List<Chunk<Buffer>> decode(ByteBuffer batches) {
         scan.run(batches, this::take);
         if (scan.position().offset() == start.offset()) {

@@ -9,7 +9,11 @@ final class DecodedField {
 
     private DecodedField() {}
 
-    /** @param preview longer JSON is cut to this many bytes, and the field {@code truncated} then has its full size */
+    /**
+     * Writes the decoded key and value as a JSON object.
+     *
+     * @param preview longer JSON is cut to this many bytes, and the field {@code truncated} then has its full size
+     */
     static FrameBytes write(FrameBytes out, Decoded decoded, int preview) {
         out.raw("{");
         if (decoded.key() != null) {

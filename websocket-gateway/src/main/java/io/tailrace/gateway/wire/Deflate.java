@@ -10,16 +10,16 @@ import java.util.concurrent.BlockingQueue;
 import java.util.zip.Deflater;
 
 /**
- * Compresses messages for WebSockets that agreed on {@link DeflateOffer}. A DEFLATE stream (RFC 1951) may be put
- * together from byte-aligned pieces. So a message starts with an uncompressed block that names the subscription,
- * followed by a piece that is compressed once for all receivers.
+ * Compresses messages for WebSockets that negotiated compression (see {@link DeflateOffer}). A DEFLATE stream (RFC
+ * 1951) may be put together from byte-aligned pieces. So a message starts with an uncompressed block that names the
+ * subscription, followed by a piece that is compressed once for all receivers.
  *
  * <p>Thread-safe. Call it on a worker, because 64 KiB take about a millisecond.
  */
 public final class Deflate {
 
     /** Smaller bodies are sent in an uncompressed block, because they would hardly shrink. */
-    static final int LEAST_BYTES = 128;
+    static final int MIN_BYTES = 128;
 
     /**
      * The number of bytes at the end of a compressed message that are omitted on the wire (RFC 7692, section 7.2.1).
@@ -30,24 +30,29 @@ public final class Deflate {
     private static final int STORED_HEAD_BYTES = 5;
     private static final int STORED_BYTES_MAX = 0xFFFF;
 
-    /** The bytes per call of the deflater, as some garbage collectors cannot run during a call. */
+    /**
+     * The maximum number of bytes per call of the deflater. Calls are kept short, because some garbage collectors
+     * cannot run during such a native call.
+     */
     private static final int SLICE_BYTES = 256 * 1024;
 
     /**
      * The minimum free space in the output buffer for each call. With less, the deflater might write its flush marker
      * twice.
      */
-    private static final int LEAST_ROOM = 16;
+    private static final int MIN_ROOM = 16;
 
     /** Idle deflaters. Each holds a quarter of a megabyte off the heap, so the pool has only as many as workers are likely to use at once. */
     private static final BlockingQueue<Deflater> IDLE = new ArrayBlockingQueue<>(8);
 
     private Deflate() {}
 
-    /** Compresses bytes to a DEFLATE piece that can end a message, or be a whole one. */
+    /**
+     * Compresses bytes into DEFLATE blocks that can be sent as a whole WebSocket message, or as the last part of one.
+     */
     static Buffer packed(Buffer body) {
         byte[] bytes = body.getBytes();
-        if (bytes.length >= LEAST_BYTES) {
+        if (bytes.length >= MIN_BYTES) {
             return deflated(bytes);
         }
         byte[] block = stored(bytes);
@@ -68,7 +73,7 @@ public final class Deflate {
     }
 
     private static Buffer deflated(byte[] in, Deflater deflater) {
-        byte[] out = new byte[LEAST_BYTES + in.length / 4];
+        byte[] out = new byte[MIN_BYTES + in.length / 4];
         int taken = 0;
         int size = 0;
         boolean complete = false;
@@ -78,7 +83,7 @@ public final class Deflate {
                 deflater.setInput(in, taken, more);
                 taken += more;
             }
-            if (out.length - size < LEAST_ROOM) {
+            if (out.length - size < MIN_ROOM) {
                 out = Arrays.copyOf(out, out.length * 2);
             }
             boolean last = taken == in.length;
@@ -100,7 +105,7 @@ public final class Deflate {
     }
 
     /**
-     * Wraps bytes in a stored, uncompressed block.
+     * Wraps bytes in an uncompressed DEFLATE block, which RFC 1951 calls a stored block.
      *
      * @param head at most 65,535 bytes
      */

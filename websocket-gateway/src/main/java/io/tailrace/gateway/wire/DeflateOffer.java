@@ -13,14 +13,21 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DeflateOffer {
 
-    /** The response to an accepted offer. */
+    /**
+     * The value of {@code Sec-WebSocket-Extensions} in the server's response, if it accepts the client's offer of
+     * compression.
+     */
     public static final String ANSWER = "permessage-deflate; server_no_context_takeover; client_no_context_takeover";
 
     private static final String NAME = "permessage-deflate";
 
     private DeflateOffer() {}
 
-    /** @param header all its values, separated by commas; null if it is absent */
+    /**
+     * Returns true if the client offers compression with parameters that the gateway supports.
+     *
+     * @param header all values of {@code Sec-WebSocket-Extensions}, separated by commas; null if the header is absent
+     */
     public static boolean isAcceptable(@Nullable String header) {
         return header != null && Arrays.stream(header.split(",")).anyMatch(DeflateOffer::isOne);
     }
@@ -45,9 +52,10 @@ public final class DeflateOffer {
     private static boolean isHonoured(String name, String value) {
         return switch (name) {
             case "server_no_context_takeover", "client_no_context_takeover" -> value.isEmpty();
-            // The client may use a smaller window; the server does not demand one.
+            // The client offers to compress with a smaller window. The server can decompress any size, so it ignores
+            // the offer.
             case "client_max_window_bits" -> value.isEmpty() || value.matches("[89]|1[0-5]");
-            // The gateway compresses only with the largest window.
+            // The gateway always compresses with the largest window, so it cannot accept a lower limit.
             case "server_max_window_bits" -> value.equals("15");
             default -> false;
         };

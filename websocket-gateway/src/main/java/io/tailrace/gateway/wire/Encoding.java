@@ -15,7 +15,10 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
-/** How records are written; the same bytes go to every subscriber that wants this form. */
+/**
+ * The formats in which records are sent to clients. Records are encoded once per format, and all subscribers of that
+ * format get the same bytes.
+ */
 public enum Encoding {
 
     /** The part of a JSON data frame that all subscribers share. */
@@ -102,10 +105,10 @@ public enum Encoding {
         }
     };
 
-    /** Before the first record of a chunk. */
+    /** Writes what precedes the first record of a chunk. */
     void begin(FrameBytes out, int partition) {}
 
-    /** Between records. */
+    /** Writes the separator between two records of a chunk. */
     void separate(FrameBytes out) {}
 
     /**

@@ -14,8 +14,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses JSON and keeps the original text of some values, as rewriting a number could lose digits. The value of a field {@code json} becomes a
- * {@link Document}, and objects and arrays keep their text.
+ * Parses JSON and keeps the original text of values that may be stored in a record, because serializing a parsed number
+ * again could change its digits. The value of a field named {@code json} becomes a {@link Document}, and objects and
+ * arrays remember their text.
  */
 final class ExactJson {
 
@@ -23,7 +24,7 @@ final class ExactJson {
 
     private static final JsonFactory FACTORY = new JsonFactory();
 
-    /** The text of a value. */
+    /** A JSON value that is kept as its original text, without being parsed. */
     record Document(String text) {
 
         /** Returns a value's original text; null for strings and for values that this class did not parse. */
@@ -73,7 +74,10 @@ final class ExactJson {
         this.parser = parser;
     }
 
-    /** Whether a record contains JSON values other than strings and bytes. */
+    /**
+     * Whether a published record must be parsed again by this class: if its key or value is neither a string nor null,
+     * or if it has headers.
+     */
     static boolean concerns(JsonObject record) {
         return isWritten(record.getValue("key"))
                 || isWritten(record.getValue("value"))
@@ -84,7 +88,11 @@ final class ExactJson {
         return value != null && !(value instanceof String);
     }
 
-    /** @return a {@link JsonObject}, a {@link JsonArray}, or what a plain value is in Java */
+    /**
+     * Parses one JSON value.
+     *
+     * @return a {@link JsonObject}, a {@link JsonArray}, a string, a number, a boolean or null
+     */
     static @Nullable Object parse(String text) {
         try (JsonParser parser = FACTORY.createParser(text)) {
             parser.nextToken();
@@ -151,7 +159,7 @@ final class ExactJson {
     private Document document() throws IOException {
         int start = start();
         if (parser.currentToken() == JsonToken.VALUE_STRING) {
-            parser.getTextLength(); // makes the parser read the string to its end
+            parser.getTextLength(); // The parser is lazy; this call makes it read the string to its end.
         } else {
             parser.skipChildren();
         }

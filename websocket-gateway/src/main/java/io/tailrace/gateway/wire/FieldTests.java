@@ -14,12 +14,15 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Tests the fields of a JSON value. It parses the whole value, but creates objects only for the tested fields. An instance serves one value. */
+/**
+ * Tests the fields of a JSON value. It parses the whole value, but creates objects only for the tested fields. An
+ * instance tests one record's value.
+ */
 final class FieldTests {
 
     private static final JsonFactory FACTORY = new JsonFactory();
 
-    /** Stands for an object or array at the end of a path. */
+    /** A placeholder for the value of a tested field that is an object or array. It equals no operand. */
     private static final Object STRUCTURE = new Object();
 
     /** Matches long numbers in text form. Schema decoders write a number as a string if JavaScript would round it. */
@@ -29,10 +32,10 @@ final class FieldTests {
     private final JsonParser parser;
     private final boolean isDecoded;
 
-    /** In a path, any element of a list or any field. */
+    /** The wildcard in a path, which matches any array element or any field name. */
     private static final String ANY = "*";
 
-    /** Which tests hold so far. */
+    /** For each test, whether the part of the value that has been parsed so far satisfies it. */
     private final boolean[] hold;
 
     private FieldTests(List<FieldTest> tests, JsonParser parser, boolean isDecoded) {
@@ -72,7 +75,12 @@ final class FieldTests {
         }
     }
 
-    /** @param asked the tests with a path that matches the first {@code depth} steps */
+    /**
+     * Parses the current JSON value, which is nested {@code depth} levels deep, and applies the tests whose path ends
+     * there.
+     *
+     * @param asked for each test, whether its path leads to this value or into it
+     */
     private void read(int depth, boolean[] asked) throws IOException {
         JsonToken token = parser.currentToken();
         boolean isStructure = token.isStructStart();
@@ -103,7 +111,7 @@ final class FieldTests {
                     && (path.get(depth).equals(step) || path.get(depth).equals(ANY))) {
                 further = further == null ? new boolean[asked.length] : further;
                 further[i] = true;
-                hold[i] &= path.contains(ANY); // if a field name repeats, its last value counts
+                hold[i] &= path.contains(ANY); // If a field name occurs twice, forget the result of its earlier value.
             }
         }
         if (further == null) {
@@ -129,7 +137,7 @@ final class FieldTests {
         };
     }
 
-    /** A missing field fails every test, including "ne". */
+    /** Returns true if every test was satisfied. A test of a missing field fails, even if its comparison is "ne". */
     private boolean allHold() {
         for (boolean one : hold) {
             if (!one) {

@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
 /** Parses the filters that clients send. */
 final class Filters {
 
-    /** Limits the work that a client's filter causes for each record. */
-    private static final int MOST_TESTS = 16;
+    /** The maximum number of header and field tests in a filter, which limits the work for each record. */
+    private static final int MAX_TESTS = 16;
 
-    private static final int LONGEST_PATH = 200;
+    private static final int MAX_PATH_LENGTH = 200;
 
     private Filters() {}
 
@@ -48,8 +48,8 @@ final class Filters {
                 tests.addAll(tests(field.getKey(), field.getValue()));
             }
         }
-        if (headers.size() + tests.size() > MOST_TESTS) {
-            throw new BadFrameException("a filter may have " + MOST_TESTS + " tests");
+        if (headers.size() + tests.size() > MAX_TESTS) {
+            throw new BadFrameException("a filter may have " + MAX_TESTS + " tests");
         }
         return new Filter(
                 fields.has("key") ? bytes("key", fields.any("key")) : null,
@@ -67,8 +67,8 @@ final class Filters {
     }
 
     private static List<FieldTest> tests(String path, @Nullable Object expected) {
-        if (path.isEmpty() || path.length() > LONGEST_PATH) {
-            throw new BadFrameException("a path has 1 to " + LONGEST_PATH + " characters");
+        if (path.isEmpty() || path.length() > MAX_PATH_LENGTH) {
+            throw new BadFrameException("a path has 1 to " + MAX_PATH_LENGTH + " characters");
         }
         List<String> steps = List.of(path.split("\\.", -1));
         if (!(expected instanceof JsonObject comparisons)) {

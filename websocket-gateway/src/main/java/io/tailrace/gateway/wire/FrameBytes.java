@@ -10,7 +10,10 @@ import java.util.Arrays;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
-/** A frame being written: JSON as UTF-8, without a String for each value, or the binary form of {@link BinaryFrames}. */
+/**
+ * A growing byte array into which one frame is written, either as JSON or in the binary format of {@link BinaryFrames}.
+ * It writes UTF-8 directly, without creating a String for each value.
+ */
 final class FrameBytes {
 
     private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
@@ -18,12 +21,16 @@ final class FrameBytes {
     private byte[] bytes;
     private int size;
 
-    /** @param sizeBytes the estimated size of the frame */
+    /**
+     * Creates an empty buffer.
+     *
+     * @param sizeBytes the initial capacity, which should be the estimated size of the frame
+     */
     FrameBytes(int sizeBytes) {
         this.bytes = new byte[sizeBytes];
     }
 
-    /** Writes ASCII as it is. */
+    /** Writes ASCII text without quoting or escaping it. */
     @SuppressWarnings("deprecation") // this getBytes takes the low byte of each character, which is correct for ASCII
     FrameBytes raw(String ascii) {
         int length = ascii.length();
@@ -53,7 +60,10 @@ final class FrameBytes {
         return (Long.SIZE - Long.numberOfLeadingZeros(value | 1) + 6) / 7;
     }
 
-    /** Writes the length plus one, then the bytes; 0 for null. */
+    /**
+     * Writes a nullable byte array: its length plus one as a varint, followed by the bytes. Null is written as the
+     * length field 0.
+     */
     FrameBytes blob(@Nullable ByteBuffer value) {
         if (value == null) {
             return octet(0);
@@ -70,7 +80,7 @@ final class FrameBytes {
         return length < 0 ? 1 : varintSize(length + 1L) + length;
     }
 
-    /** Length in bytes, then UTF-8. */
+    /** Writes a string: its length in bytes as a varint, followed by its UTF-8 bytes. */
     FrameBytes blobText(byte[] utf8) {
         varint(utf8.length);
         room(utf8.length);
@@ -83,7 +93,7 @@ final class FrameBytes {
         return raw(Long.toString(value));
     }
 
-    /** Writes text with quotes around it. */
+    /** Writes text as a JSON string, quoted and escaped. */
     FrameBytes text(String value) {
         return quoted(ByteBuffer.wrap(value.getBytes(StandardCharsets.UTF_8)));
     }
@@ -163,7 +173,7 @@ final class FrameBytes {
         return size;
     }
 
-    /** Hands over the bytes without a copy. Nothing may be written afterwards. */
+    /** Returns the written bytes as a buffer, without copying them. Nothing may be written afterwards. */
     Buffer take() {
         return BufferInternal.buffer(Unpooled.wrappedBuffer(bytes, 0, size));
     }

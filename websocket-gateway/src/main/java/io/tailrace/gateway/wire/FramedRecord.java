@@ -13,8 +13,8 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stored record that may have a schema id. It is decoded on first need, and only once for all subscribers that may
- * use the same schemas.
+ * A stored record whose key or value may have been serialized with a schema of the registry. It is decoded lazily, and
+ * only once for all subscribers that may use the same schemas.
  */
 final class FramedRecord implements Record {
 
@@ -28,7 +28,7 @@ final class FramedRecord implements Record {
         this.decoders = decoders;
     }
 
-    /** Wraps the records of one read, which share their decoders. */
+    /** Creates the {@link FramedRecord}s of one read of the log, so that they share their schema decoders. */
     static final class Wrapper {
         private final Map<TopicSchemas, RecordDecoder> decoders = new HashMap<>(0);
 
@@ -38,7 +38,10 @@ final class FramedRecord implements Record {
         }
     }
 
-    /** Returns null for a plain record, and for a reader without schemas. */
+    /**
+     * Returns the record as decoded with its schema. Returns null if the record has no schema id, or if {@code schemas}
+     * is null.
+     */
     static @Nullable Decoded decoded(Record record, @Nullable TopicSchemas schemas) {
         return schemas != null && record instanceof FramedRecord framed ? framed.decodedBy(schemas) : null;
     }

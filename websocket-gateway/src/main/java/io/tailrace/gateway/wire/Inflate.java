@@ -26,13 +26,13 @@ public final class Inflate {
      * The maximum number of DEFLATE streams in one message. A client may start a new one (RFC 7692, section 7.2.3.4),
      * but has no reason to do so often.
      */
-    private static final int MOST_STREAMS = 16;
+    private static final int MAX_STREAMS = 16;
 
     // The inflater is never closed. The garbage collector frees its off-heap memory after the event loop has ended.
     private final Inflater inflater = new Inflater(true);
     private final byte[] slice = new byte[SLICE_BYTES];
 
-    /** A message cannot be unpacked. */
+    /** Thrown if a client's message cannot be decompressed. */
     public static final class BrokenException extends Exception {
 
         private static final long serialVersionUID = 1;
@@ -44,36 +44,43 @@ public final class Inflate {
             this.tooLong = tooLong;
         }
 
-        /** Whether the message is only too long, and otherwise valid. */
+        /**
+         * Whether decompression failed because the output exceeded the size limit, and not because the data was
+         * invalid.
+         */
         public boolean isTooLong() {
             return tooLong;
         }
     }
 
-    /** @param mostBytes decompression stops at this size */
-    public byte[] unpacked(byte[] message, int mostBytes) throws BrokenException {
+    /**
+     * Decompresses one message.
+     *
+     * @param maxBytes the maximum size of the result; a longer message causes a {@link BrokenException}
+     */
+    public byte[] unpacked(byte[] message, int maxBytes) throws BrokenException {
         byte[] in = Arrays.copyOf(message, message.length + END.length);
         System.arraycopy(END, 0, in, message.length, END.length);
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         int at = 0;
         for (int streams = 0; at < in.length; streams++) {
-            if (streams == MOST_STREAMS) {
+            if (streams == MAX_STREAMS) {
                 throw new BrokenException("a message of too many DEFLATE streams", false);
             }
             inflater.reset();
             inflater.setInput(in, at, in.length - at);
-            drain(out, mostBytes);
+            drain(out, maxBytes);
             at = in.length - inflater.getRemaining();
         }
         return out.toByteArray();
     }
 
     /** Decompresses until the stream or the input ends. */
-    private void drain(ByteArrayOutputStream out, int mostBytes) throws BrokenException {
+    private void drain(ByteArrayOutputStream out, int maxBytes) throws BrokenException {
         try {
             for (int more = inflater.inflate(slice); more > 0; more = inflater.inflate(slice)) {
-                if (out.size() + more > mostBytes) {
-                    throw new BrokenException("a message has at most " + mostBytes + " bytes", true);
+                if (out.size() + more > maxBytes) {
+                    throw new BrokenException("a message has at most " + maxBytes + " bytes", true);
                 }
                 out.write(slice, 0, more);
             }

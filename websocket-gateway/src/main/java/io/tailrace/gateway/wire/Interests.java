@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * record. Views with a key filter are found by key, so ten thousand of them cost one lookup. The others are tested one
  * by one.
  *
- * <p>The common case is one view per key and no other test. It takes few memory accesses, as most of ten thousand views
- * are not in the CPU cache.
+ * <p>The common case is one view per key and no other test. The structure is designed to need few memory accesses for
+ * it, because most of ten thousand views are not in the CPU cache.
  *
  * <p>One thread at a time may change the index while a worker reads it. The worker may miss the change, but sees all
  * unchanged entries.
@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 public final class Interests {
 
     /**
-     * For each key or prefix, the first view that filters by it. That entry also holds the further views, so it stays
-     * until all of them are removed.
+     * The entry of the first view that filters by each key or key prefix. That entry also holds the other views of the
+     * same key, so it stays in the index until all of them are removed.
      */
     private final KeyIndex<Interest> byKey = new KeyIndex<>();
 
@@ -37,7 +37,10 @@ public final class Interests {
         private final View view;
         private final boolean asksForKeyOnly;
 
-        /** How often this view was added; 0 if it was removed, and this entry only holds other views. */
+        /**
+         * The reference count of this view. It is 0 if the view was removed, and the entry remains only because it
+         * holds other views of the same key.
+         */
         private int times;
 
         /** The other views that filter by the same key. */

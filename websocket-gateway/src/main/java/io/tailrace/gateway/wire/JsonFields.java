@@ -19,7 +19,7 @@ record JsonFields(JsonObject object) {
         }
     }
 
-    /** As {@link #parse}, with embedded documents as they were written: see {@link ExactJson}. */
+    /** Like {@link #parse}, but nested values keep their original text; see {@link ExactJson}. */
     static JsonFields exact(String text) {
         if (ExactJson.parse(text) instanceof JsonObject object) {
             return new JsonFields(object);
@@ -61,7 +61,7 @@ record JsonFields(JsonObject object) {
         throw new BadFrameException("\"" + name + "\" must be true or false");
     }
 
-    /** A whole number from 0 to 2^53, the largest that JavaScript counts to. */
+    /** Returns a field that must be an integer from 0 to 2^53, the range in which JavaScript's numbers are exact. */
     long number(String name) {
         return number(name, object.getValue(name));
     }

@@ -34,14 +34,17 @@ public final class Jwt {
     private static final byte[] KEY_LABEL = "key for JSON Web Tokens".getBytes(US_ASCII);
 
     /**
-     * How far a token's issue time may lie in the future, to allow for clock skew. It is short, because such a token
-     * would survive a revocation.
+     * How far a token's issue time may lie in the future, to allow for clock skew. It is short, because a revocation
+     * affects only tokens that were issued before it.
      */
     private static final long MAX_SKEW_MS = 5_000;
 
     private Jwt() {}
 
-    /** Returns a user's signing key, whose UTF-8 bytes key the HMAC; empty unless all nodes know the user's password. */
+    /**
+     * Returns the key with which a user's JWTs are signed; its UTF-8 bytes are the HMAC key. Empty if not all nodes
+     * have the user's credential.
+     */
     public static Optional<String> key(String user, Access access) {
         // Derive the key with another HMAC, because the signature is empty on a node without authentication, and an
         // HMAC key must not be empty.
@@ -49,8 +52,8 @@ public final class Jwt {
     }
 
     /**
-     * Returns true if the text is a JWT with HS256. Tokens of identity providers are not, because these sign with
-     * asymmetric keys.
+     * Returns true if the text is a JWT with the algorithm HS256. That excludes the tokens of identity providers, which
+     * sign with asymmetric keys.
      */
     public static boolean isOne(String text) {
         String[] parts = text.split("\\.", -1);

@@ -77,7 +77,10 @@ final class NewRecords {
         };
     }
 
-    /** Parses a header value in an object. The header name {@code json} has no special meaning. */
+    /**
+     * Parses a header's value, if the headers are given as a JSON object. {@link ExactJson} leaves the value of any
+     * field named {@code json} unparsed, so a header of that name is parsed here.
+     */
     private static byte @Nullable [] header(@Nullable Object value) {
         return bytes("headers", value instanceof ExactJson.Document it ? ExactJson.parse(it.text()) : value);
     }

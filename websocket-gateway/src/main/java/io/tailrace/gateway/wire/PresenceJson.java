@@ -12,7 +12,7 @@ final class PresenceJson {
 
     static final String NONE = "{}";
 
-    private static final int MOST_BYTES = 1024;
+    private static final int MAX_BYTES = 1024;
 
     private PresenceJson() {}
 
@@ -20,8 +20,8 @@ final class PresenceJson {
     static String of(JsonFields fields) {
         JsonObject data = fields.object("data").object();
         String text = data.encode();
-        if (text.getBytes(StandardCharsets.UTF_8).length > MOST_BYTES) {
-            throw new BadFrameException("\"data\" may have " + MOST_BYTES + " bytes");
+        if (text.getBytes(StandardCharsets.UTF_8).length > MAX_BYTES) {
+            throw new BadFrameException("\"data\" may have " + MAX_BYTES + " bytes");
         }
         return text;
     }

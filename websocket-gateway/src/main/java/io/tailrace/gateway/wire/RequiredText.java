@@ -9,14 +9,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class RequiredText {
 
-    private static final int SHORTEST = 2;
+    private static final int MIN_LENGTH = 2;
 
     private RequiredText() {}
 
-    /** The escapes for character classes and word boundaries. */
-    private static final String KINDS = "dDsSwWbB";
+    /**
+     * The letters that follow a backslash in the escapes for character classes and word boundaries, such as {@code \d}
+     * and {@code \b}.
+     */
+    private static final String CLASS_ESCAPES = "dDsSwWbB";
 
-    /** Returns the longest required text; null if there is none. */
+    /**
+     * Returns the longest literal text that every match of the expression contains; null if there is none, or if the
+     * expression is not supported.
+     */
     static @Nullable String of(String expression) {
         String longest = "";
         StringBuilder run = new StringBuilder();
@@ -30,13 +36,13 @@ final class RequiredText {
                 char escaped = at < expression.length() ? expression.charAt(at) : 'Q';
                 if (!Character.isLetterOrDigit(escaped)) {
                     run.append(escaped);
-                } else if (KINDS.indexOf(escaped) >= 0) {
+                } else if (CLASS_ESCAPES.indexOf(escaped) >= 0) {
                     longest = longer(longest, run);
                 } else {
                     return null;
                 }
             } else if ("*+?{".indexOf(character) >= 0) {
-                // A repeated character may occur any number of times, so it is not required.
+                // The character before a quantifier may be absent or repeated, so it is not part of the required text.
                 run.setLength(Math.max(0, run.length() - 1));
                 longest = longer(longest, run);
                 at = character == '{' ? expression.indexOf('}', at) : at;
@@ -53,10 +59,13 @@ final class RequiredText {
             }
         }
         longest = longer(longest, run);
-        return longest.length() < SHORTEST ? null : longest;
+        return longest.length() < MIN_LENGTH ? null : longest;
     }
 
-    /** Returns the end of a character class, or -1 if the class is not simple. A bracket at its start is a literal. */
+    /**
+     * Returns the index of the bracket that closes a character class, or -1 if the class contains an escape or a nested
+     * class. A closing bracket at the start of the class is a literal.
+     */
     private static int endOfClass(String expression, int start) {
         int first = start + (expression.startsWith("[^", start) ? 2 : 1);
         int end = expression.indexOf(']', first + 1);

@@ -18,17 +18,20 @@ import java.util.Objects;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
-/** Looks through stored batches for the records that a search wants. Immutable; {@link #run} is for workers. */
+/**
+ * Scans stored batches for the records that match a search. Instances are immutable; {@link #run} decompresses records,
+ * so it must run on a worker thread.
+ */
 public final class SearchScan {
 
     /** The largest record that a scan decompresses. */
-    public static final int MAX_RECORD_BYTES = BatchScan.MOST_RECORD_BYTES;
+    public static final int MAX_RECORD_BYTES = BatchScan.MAX_RECORD_BYTES;
 
     private final View view;
 
     /**
-     * The part of the filter that applies to values that the client decodes itself, which has no field tests; null if
-     * the client decodes none.
+     * The filter for records with binary values that the client decodes itself. It lacks the field tests, which the
+     * server cannot apply to such values. Null if the client decodes no values.
      */
     private final @Nullable View undecoded;
 
@@ -48,6 +51,8 @@ public final class SearchScan {
     }
 
     /**
+     * Creates a scan that does not decode records with schemas.
+     *
      * @param text a text to find anywhere in a record, or a regular expression between slashes; null to match all
      * @param preview longer keys and values are cut to this many bytes
      * @param binary whether values that are not text skip the text and field tests, so that the client can decode and
@@ -57,7 +62,12 @@ public final class SearchScan {
         this(filter, text, preview, binary, null);
     }
 
-    /** @param schemas decode the records, before the tests; null for none */
+    /**
+     * Creates a scan that returns its matches as JSON objects.
+     *
+     * @param schemas the schemas with which records are decoded before they are tested; null to test them as they are
+     *     stored
+     */
     public SearchScan(
             Filter filter, @Nullable String text, int preview, boolean binary, @Nullable TopicSchemas schemas) {
         this.view = new View(Encoding.EVENTS, filter).decodedBy(schemas);
@@ -71,7 +81,7 @@ public final class SearchScan {
      * The range to search.
      *
      * @param until the first offset that is not searched
-     * @param roomBytes matches include their JSON until it reaches this size
+     * @param roomBytes the total size of JSON to produce; further matches are returned without their JSON
      * @param hits the only offsets that can match; null if any can. The set must not change during the scan
      */
     public record Part(

@@ -31,18 +31,21 @@ public record SearchWish(
         boolean binary,
         boolean decode) {
 
-    private static final int USUAL_LIMIT = 50;
-    private static final int MOST_AT_ONCE = 1000;
+    private static final int DEFAULT_LIMIT = 50;
+    private static final int MAX_LIMIT = 1000;
 
     /** The maximum size of a preview. Without a preview, records are returned whole. */
-    private static final int MOST_PREVIEW_BYTES = 1 << 20;
+    private static final int MAX_PREVIEW_BYTES = 1 << 20;
 
     public static final int WHOLE = Integer.MAX_VALUE;
 
     private static final Set<String> FIELDS =
             Set.of("filter", "text", "order", "limit", "partitions", "rest", "preview", "binary", "decode");
 
-    /** Creates a search in which the server decodes records, unless the client does. */
+    /**
+     * Creates a request in which the server decodes records with their schemas unless {@code binary} is set, which
+     * means that the client decodes them.
+     */
     public SearchWish(
             Filter filter,
             @Nullable String text,
@@ -60,7 +63,7 @@ public record SearchWish(
         return new SearchWish(other, text, newestFirst, limit, partitions, rest, preview, binary, decode);
     }
 
-    /** Reads the body of a search. */
+    /** Parses the JSON body of a search request. */
     public static SearchWish parse(String text) {
         JsonFields fields = text.isBlank() ? JsonFields.parse("{}") : JsonFields.parse(text);
         fields.only(FIELDS);
@@ -68,13 +71,13 @@ public record SearchWish(
         if (!Set.of("newest", "oldest").contains(order)) {
             throw new BadFrameException("\"order\" must be \"newest\" or \"oldest\"");
         }
-        long limit = fields.number("limit", USUAL_LIMIT);
-        if (limit < 1 || limit > MOST_AT_ONCE) {
-            throw new BadFrameException("\"limit\" must be from 1 to " + MOST_AT_ONCE);
+        long limit = fields.number("limit", DEFAULT_LIMIT);
+        if (limit < 1 || limit > MAX_LIMIT) {
+            throw new BadFrameException("\"limit\" must be from 1 to " + MAX_LIMIT);
         }
         long preview = fields.number("preview", WHOLE);
-        if (preview < 1 || preview > MOST_PREVIEW_BYTES && fields.has("preview")) {
-            throw new BadFrameException("\"preview\" must be from 1 to " + MOST_PREVIEW_BYTES);
+        if (preview < 1 || preview > MAX_PREVIEW_BYTES && fields.has("preview")) {
+            throw new BadFrameException("\"preview\" must be from 1 to " + MAX_PREVIEW_BYTES);
         }
         boolean binary = fields.has("binary") && fields.truth("binary");
         return new SearchWish(

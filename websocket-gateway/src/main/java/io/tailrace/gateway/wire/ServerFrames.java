@@ -126,7 +126,10 @@ public final class ServerFrames {
         return new JsonObject().put("partial", older.isPartial()).put("rest", rest(older.rest()));
     }
 
-    /** Encodes where a search continues; null if it is complete. */
+    /**
+     * Encodes the offset ranges in which a search continues, as a JSON array. Returns null if there are none, because
+     * the search is complete.
+     */
     public static @Nullable JsonArray rest(List<Range> ranges) {
         JsonArray rest = new JsonArray();
         ranges.forEach(range -> rest.add(JsonArray.of(range.partition(), range.from(), range.until(), range.edgeMs())));

@@ -10,8 +10,8 @@ import java.util.Set;
 /** Parses the frames that members of share groups send. */
 final class ShareFrames {
 
-    /** The maximum number of offsets in one acknowledgement, which is more than a client can hold. */
-    private static final int MOST_OFFSETS = 10_000;
+    /** The maximum number of offsets in one acknowledgement frame. A client never holds locks on that many records. */
+    private static final int MAX_OFFSETS = 10_000;
 
     private ShareFrames() {}
 
@@ -38,8 +38,8 @@ final class ShareFrames {
         for (Object offset : fields.list("offsets")) {
             offsets.add(JsonFields.number("offsets", offset));
         }
-        if (offsets.isEmpty() || offsets.size() > MOST_OFFSETS) {
-            throw new BadFrameException("\"offsets\" must be a list of 1 to " + MOST_OFFSETS);
+        if (offsets.isEmpty() || offsets.size() > MAX_OFFSETS) {
+            throw new BadFrameException("\"offsets\" must be a list of 1 to " + MAX_OFFSETS);
         }
         return new ClientFrame.Answer(
                 fields.number("id"), fields.number("seq"), JsonFields.partition(fields.any("partition")), offsets, as);

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * once and encodes it once for each encoding. It does neither if all views want the batches as they are stored.
  *
  * <p>The output of one call is limited, so it may stop before the end of the batches. If one record would need too many
- * encodings, the last views are dropped, and their subscribers read it on their own. It is used once, on a worker.
+ * encodings, the last views are dropped, and their subscribers read it on their own. An instance decodes one read of
+ * the log, on a worker thread.
  */
 public final class SharedDecoder {
 
@@ -30,10 +31,10 @@ public final class SharedDecoder {
     static final int PASS_BYTES = 1 << 20;
 
     /**
-     * The hard limit of the encoded output, even in the middle of a record's encodings. It is exceeded by at most one
-     * record.
+     * The hard limit of the encoded output. Unlike {@link #PASS_BYTES}, it also applies while one record is being
+     * encoded for many views. The output exceeds it by at most one record.
      */
-    static final int MOST_BYTES = 16 << 20;
+    static final int MAX_BYTES = 16 << 20;
 
     private final PartitionKey partition;
     private final Interests interests;
@@ -46,7 +47,11 @@ public final class SharedDecoder {
     private final Map<Encoding, ChunkWriter> encoded = new EnumMap<>(Encoding.class);
     private long bytes;
 
-    /** @param chunk the size limit of a chunk; a larger first record is still included */
+    /**
+     * Prepares the decoding of one read of the log.
+     *
+     * @param chunk the size limit of a chunk; a larger first record is still included
+     */
     public SharedDecoder(
             PartitionKey partition,
             Interests interests,
@@ -71,7 +76,7 @@ public final class SharedDecoder {
      */
     public record Pass(Position next, Map<View, List<Chunk<Buffer>>> chunks, Map<View, Position> left) {}
 
-    /** The output for one view, usually one chunk. */
+    /** The encoded records for one combination of filter and encoding. They usually fit into one chunk. */
     private static final class Output {
         private final ChunkWriter writer;
         private @Nullable List<Chunk<Buffer>> full;
@@ -87,7 +92,11 @@ public final class SharedDecoder {
             full.add(writer.take(next));
         }
 
-        /** @param next the position after the last chunk */
+        /**
+         * Finishes the current chunk, and returns all chunks.
+         *
+         * @param next the position after the last chunk
+         */
         List<Chunk<Buffer>> end(Position next) {
             List<Chunk<Buffer>> before = full;
             if (before == null) {
@@ -100,7 +109,12 @@ public final class SharedDecoder {
         }
     }
 
-    /** @param batches the stored batches; chunks for views of stored batches keep a reference to them */
+    /**
+     * Decodes the batches, and returns the chunks of all views.
+     *
+     * @param batches the stored batches; they must not be changed afterwards, because chunks of {@link View#STORED}
+     *     refer to their bytes
+     */
     public Pass decode(ByteBuffer batches) {
         boolean forwards = interests.wantBatches();
         if (forwards && !interests.wantRecords()) {
@@ -115,7 +129,8 @@ public final class SharedDecoder {
             StoredBatches stored = new StoredBatches(partition, batches, from, aborted, next.offset());
             chunks.putAll(forward(stored));
             if (stored.end().offset() < next.offset()) {
-                // Decoding stopped inside a batch, which subscribers of stored batches can only get whole.
+                // Decoding stopped inside a batch. Subscribers of stored batches get only whole batches, so they
+                // continue from the start of that batch.
                 left.put(View.STORED, stored.end());
             }
         }
@@ -145,7 +160,7 @@ public final class SharedDecoder {
     }
 
     private void give(View view, Record record, long size) {
-        if (bytes >= MOST_BYTES) {
+        if (bytes >= MAX_BYTES) {
             left.putIfAbsent(view, scan.position());
             return;
         }

@@ -26,14 +26,18 @@ import org.jspecify.annotations.Nullable;
 public record SharedRecords(int partition, String json, int count, long bytes, List<Long> gaps) {
 
     /** Once a response has this size, further records are sent without their decoded JSON. */
-    private static final int MOST_DECODED_BYTES = 16 << 20;
+    private static final int MAX_DECODED_BYTES = 16 << 20;
 
     /** Extracts the member's acquired records from whole batches. It decompresses them, so it must run on a worker. */
     public static SharedRecords of(int partition, MemoryRecords batches, List<AcquiredRecords> acquired) {
         return of(partition, batches, acquired, null);
     }
 
-    /** @param schemas decode the records; null for none */
+    /**
+     * Extracts the member's acquired records from whole batches, and decodes them with their schemas.
+     *
+     * @param schemas the schemas to decode with; null to leave the records as they are stored
+     */
     public static SharedRecords of(
             int partition, MemoryRecords batches, List<AcquiredRecords> acquired, @Nullable TopicSchemas schemas) {
         FramedRecord.Wrapper frames = new FramedRecord.Wrapper();
@@ -52,7 +56,7 @@ public record SharedRecords(int partition, String json, int count, long bytes, L
                         out.raw(found.isEmpty() ? "{\"deliveries\":" : ",{\"deliveries\":")
                                 .number(deliveries)
                                 .raw(",\"record\":");
-                        Decoded decoded = out.size() < MOST_DECODED_BYTES
+                        Decoded decoded = out.size() < MAX_DECODED_BYTES
                                 ? FramedRecord.decoded(frames.wrap(record), schemas)
                                 : null;
                         Encoding.JSON_FRAME.record(out, partition, record, decoded);

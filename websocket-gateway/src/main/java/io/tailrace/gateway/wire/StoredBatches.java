@@ -54,6 +54,8 @@ final class StoredBatches {
     }
 
     /**
+     * Indexes the batches of one read by their headers.
+     *
      * @param bytes whole batches of format 2; the instance keeps them, so the caller must not change them
      * @param from where the log was read
      * @param aborted the aborted transactions that the read returned
@@ -109,7 +111,10 @@ final class StoredBatches {
         return batches.isEmpty() ? from : batches.get(batches.size() - 1).next;
     }
 
-    /** Whether the log's epoch before this position matches the reader's epoch. */
+    /**
+     * Whether the record before this position has the leader epoch that the position names. If not, the reader may have
+     * read from a log that was truncated since.
+     */
     private boolean confirms(Position at) {
         if (at.leaderEpoch() == Position.NO_EPOCH || at.offset() == from.offset()) {
             return true;

@@ -5,16 +5,23 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.stream.IntStream;
 
-/** Finds a text in UTF-8 bytes, ignoring case, without decoding them. It compares each character in its few possible forms. */
+/**
+ * Finds a text in UTF-8 bytes, ignoring case, without decoding the bytes. It compares them with the UTF-8 encodings of
+ * each character's upper and lower case.
+ */
 final class TextFinder {
 
-    /** The possible encodings of each character. */
+    /** For each character of the search text, the UTF-8 encodings of its upper and lower case. */
     private final byte[][][] forms;
 
-    /** The bytes with which the text can start, so that most positions need only one comparison. */
+    /** For each byte value, whether a match can start with it. Most positions are ruled out by this one look-up. */
     private final boolean[] begins = new boolean[256];
 
-    /** @param text not empty */
+    /**
+     * Prepares the search for a text.
+     *
+     * @param text must not be empty
+     */
     TextFinder(String text) {
         this.forms = text.codePoints().mapToObj(TextFinder::forms).toArray(byte[][][]::new);
         for (byte[] form : forms[0]) {
@@ -52,7 +59,10 @@ final class TextFinder {
         return true;
     }
 
-    /** Returns the length of the form at this position, or 0 if none matches. */
+    /**
+     * Returns the length of the character's encoding, in upper or lower case, that occurs at this position; 0 if none
+     * does.
+     */
     private static int length(byte[][] character, ByteBuffer bytes, int at) {
         for (byte[] form : character) {
             int same = 0;

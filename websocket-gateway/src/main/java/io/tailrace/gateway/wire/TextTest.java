@@ -12,9 +12,12 @@ import org.jspecify.annotations.Nullable;
 /** Tests whether a record's key, value or headers contain a text, or match a regular expression between slashes. It ignores case. */
 public final class TextTest {
 
-    private static final int LONGEST = 1000;
+    private static final int MAX_LENGTH = 1000;
 
-    /** A text that every match contains; for a regular expression it is only a precondition. Null if there is none. */
+    /**
+     * Finds the search text. For a regular expression, it finds a literal that every match contains, as a cheap first
+     * check; it is null if there is no such literal.
+     */
     private final @Nullable TextFinder plain;
 
     private final @Nullable Pattern pattern;
@@ -24,13 +27,17 @@ public final class TextTest {
         this.pattern = pattern;
     }
 
-    /** @return null if every record fits */
+    /**
+     * Parses a search text or a regular expression between slashes.
+     *
+     * @return null if the text is null or empty, so that every record matches
+     */
     static @Nullable TextTest of(@Nullable String text) {
         if (text == null || text.isEmpty()) {
             return null;
         }
-        if (text.length() > LONGEST) {
-            throw new BadFrameException("a text to search for has at most " + LONGEST + " characters");
+        if (text.length() > MAX_LENGTH) {
+            throw new BadFrameException("a text to search for has at most " + MAX_LENGTH + " characters");
         }
         if (text.length() <= 2 || !text.startsWith("/") || !text.endsWith("/")) {
             return new TextTest(new TextFinder(text), null);

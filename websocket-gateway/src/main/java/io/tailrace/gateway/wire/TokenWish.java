@@ -23,14 +23,14 @@ import java.util.stream.Stream;
  */
 public record TokenWish(Optional<String> user, String name, List<Grant> grants, long seconds, String data, int rate) {
 
-    private static final long USUAL_SECONDS = 3_600;
-    private static final int USUAL_RATE = 100;
+    private static final long DEFAULT_SECONDS = 3_600;
+    private static final int DEFAULT_RATE = 100;
     private static final int MAX_RATE = 1_000_000;
 
     /** The maximum total length of a token's topic names, because the token must fit into a header. */
-    private static final int MOST_TOPIC_CHARACTERS = 2_000;
+    private static final int MAX_TOPIC_CHARACTERS = 2_000;
 
-    private static final int MOST_KEY_BYTES = 8_000;
+    private static final int MAX_KEY_BYTES = 8_000;
 
     private static final Set<String> FIELDS =
             Set.of("user", "name", "grants", "topics", "access", "seconds", "keys", "data", "rate");
@@ -39,7 +39,7 @@ public record TokenWish(Optional<String> user, String name, List<Grant> grants, 
     /** Parses the body of a token request. */
     public static TokenWish parse(String text) {
         JsonFields fields = JsonFields.parse(text.isBlank() ? "{}" : text).only(FIELDS);
-        long seconds = fields.number("seconds", USUAL_SECONDS);
+        long seconds = fields.number("seconds", DEFAULT_SECONDS);
         if (seconds < 1 || seconds > Token.MAX_SECONDS) {
             throw new BadFrameException("\"seconds\" must be from 1 to " + Token.MAX_SECONDS);
         }
@@ -57,7 +57,7 @@ public record TokenWish(Optional<String> user, String name, List<Grant> grants, 
                 rate(fields, name));
     }
 
-    /** Parses the body of a revocation, and returns the name in it. */
+    /** Parses the body of a request to revoke tokens, and returns the name of the end user whose tokens are revoked. */
     public static String revoked(String text) {
         return ClientFrames.name(JsonFields.parse(text).only(Set.of("name")).text("name"));
     }
@@ -67,7 +67,7 @@ public record TokenWish(Optional<String> user, String name, List<Grant> grants, 
     }
 
     static int rate(JsonFields fields, String name) {
-        long rate = fields.number("rate", name.isEmpty() ? 0 : USUAL_RATE);
+        long rate = fields.number("rate", name.isEmpty() ? 0 : DEFAULT_RATE);
         if (fields.has("rate") && (name.isEmpty() || rate < 1 || rate > MAX_RATE)) {
             throw new BadFrameException("\"rate\" needs an end user, and must be from 1 to " + MAX_RATE);
         }
@@ -110,15 +110,15 @@ public record TokenWish(Optional<String> user, String name, List<Grant> grants, 
         if (fields.has("topics") && topics.isEmpty()) {
             throw new BadFrameException("\"topics\" must name some; leave it out for all");
         }
-        if (topics.stream().mapToInt(String::length).sum() > MOST_TOPIC_CHARACTERS) {
+        if (topics.stream().mapToInt(String::length).sum() > MAX_TOPIC_CHARACTERS) {
             throw new BadFrameException("\"topics\" are too long for a token; end names with * to stand for many");
         }
         return topics;
     }
 
     /**
-     * A string is an exact key, or a prefix if it ends with an asterisk. An object always names an exact key, as users may choose names with
-     * an asterisk.
+     * Parses the record keys that a token allows. A string is an exact key, or a prefix if it ends with an asterisk. An
+     * object such as {@code {"key": "a*"}} is always an exact key, for keys that really end with an asterisk.
      */
     private static KeyScope keys(List<?> entries) {
         Set<String> whole = new LinkedHashSet<>();
@@ -139,7 +139,7 @@ public record TokenWish(Optional<String> user, String name, List<Grant> grants, 
         if (Stream.concat(whole.stream(), begun.stream())
                         .mapToInt(text -> text.getBytes(StandardCharsets.UTF_8).length)
                         .sum()
-                > MOST_KEY_BYTES) {
+                > MAX_KEY_BYTES) {
             throw new BadFrameException("\"keys\" are too long for a token; end them with * to stand for many");
         }
         return KeyScope.of(whole, begun);

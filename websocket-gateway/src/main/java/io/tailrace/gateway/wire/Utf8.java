@@ -12,7 +12,7 @@ public final class Utf8 {
 
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
-    /** 1 in each byte. */
+    /** A long in which each of the eight bytes is 1. Multiplying it by a byte value repeats that value eight times. */
     private static final long ONES = 0x0101010101010101L;
 
     private static final long HIGHEST_BITS = ONES << 7;

@@ -13,12 +13,13 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A filter and an encoding. Subscribers with equal views share the work. The hash, and whether the view matches all records, are computed
- * once, as they are needed for each delivery and record.
+ * The filter and the encoding of a subscriber. Subscribers with equal views share the work of filtering and encoding
+ * records. The hash code and {@code showsAll} are computed in advance, because they are needed for every delivery and
+ * every record.
  */
 public final class View {
 
-    /** All records, in their stored batches. */
+    /** The view of subscribers that receive whole batches as they are stored, without a filter. */
     public static final View STORED = all(Encoding.STORED);
 
     private final Encoding encoding;
@@ -32,7 +33,11 @@ public final class View {
         this(encoding, filter, false);
     }
 
-    /** @param packed whether the output is compressed by {@link Deflate} */
+    /**
+     * Creates a view whose records are not decoded with schemas.
+     *
+     * @param packed whether the output is compressed by {@link Deflate}
+     */
     public View(Encoding encoding, Filter filter, boolean packed) {
         this(encoding, filter, packed, null);
     }
@@ -46,7 +51,9 @@ public final class View {
         this.showsAll = filter.isAll();
     }
 
-    /** The same view with records decoded by these schemas; with null, records are not decoded. */
+    /**
+     * Returns a copy of this view whose records are decoded with these schemas, or not decoded if the argument is null.
+     */
     public View decodedBy(@Nullable TopicSchemas chosen) {
         return new View(encoding, filter, packed, chosen);
     }
@@ -98,7 +105,7 @@ public final class View {
         return new View(encoding, Filter.ALL);
     }
 
-    /** Whether batches are shown as they are, and not their records. */
+    /** Whether subscribers receive whole batches as they are stored, instead of individual records. */
     public boolean showsBatches() {
         return encoding == Encoding.STORED;
     }
@@ -129,8 +136,8 @@ public final class View {
     }
 
     /**
-     * Returns the value on which field tests run: the decoded one, if there is one. Fails the read while the registry
-     * is unavailable, because the filter would otherwise skip matching records.
+     * Returns the record's value as JSON, decoded with its schema; null if it was not decoded. Throws while the schema
+     * registry is unavailable, because the filter would otherwise skip records that match.
      */
     @Nullable
     ByteBuffer valueToTest(Record record) {

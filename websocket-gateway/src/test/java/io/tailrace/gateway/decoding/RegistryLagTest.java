@@ -45,7 +45,7 @@ final class RegistryLagTest {
             meet(id);
         }
 
-        assertThat(catchUps.get()).isBetween(RegistryLag.MOST_IDS, 100);
+        assertThat(catchUps.get()).isBetween(RegistryLag.MAX_IDS, 100);
     }
 
     private void meet(int id) {

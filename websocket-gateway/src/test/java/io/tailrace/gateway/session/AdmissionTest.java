@@ -44,7 +44,7 @@ class AdmissionTest {
 
     @Test
     void asksNoClientToStayAwayForLong() {
-        assertThat(come(100_000, NOW)).last().isEqualTo(new Verdict.Later(Admission.LONGEST_RETRY_S));
+        assertThat(come(100_000, NOW)).last().isEqualTo(new Verdict.Later(Admission.MAX_RETRY_S));
     }
 
     @Test

@@ -106,7 +106,7 @@ final class PublishSessionTest {
         come(1, LANE);
         come(2, LANE);
         PublishEvent away = new PublishEvent.NotKnown(LANE, "no leader");
-        for (int attempt = 1; attempt < PublishSession.PATIENCE; attempt++) {
+        for (int attempt = 1; attempt < PublishSession.ATTEMPTS_BEFORE_NOTICE; attempt++) {
             assertThat(session.step(away)).containsExactly(new PublishEffect.Wait(LANE));
         }
         assertThat(session.step(away)).containsExactly(waits(1, "no leader"), waits(2, "no leader"), wait(LANE));

@@ -46,7 +46,7 @@ final class PublishSessionsTest {
 
     @Test
     void takesNoMoreOfSuchWordsThanItHasRoomFor() {
-        List<PublishReceipt> many = java.util.Collections.nCopies(PublishSession.MOST_LANES, RECEIPT);
+        List<PublishReceipt> many = java.util.Collections.nCopies(PublishSession.MAX_LANES, RECEIPT);
         for (int i = 0; i < 50; i++) {
             assertThat(sessions.enter("me" + i, new ClientFrame.Session(ID, 4711, many), 0))
                     .isPresent();
