@@ -26,6 +26,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -132,6 +134,9 @@ public record CommandLine(
             return run(namesFile ? ArgumentFiles.expand(words) : words);
         } catch (MisuseException | IllegalArgumentException misuse) {
             return OptionalInt.of(fail(MISUSED, misuse.getMessage() + hint(typed)));
+        } catch (AuthorizationException denied) {
+            return OptionalInt.of(
+                    fail(FAILED, messageOf(denied) + CommandException.nextStep(Errors.forException(denied))));
         } catch (CommandException | KafkaException error) {
             return OptionalInt.of(fail(FAILED, messageOf(error)));
         } catch (UncheckedIOException failure) {

@@ -23,6 +23,7 @@ final class Profiles {
 
     private static final String ENDING = ".properties";
     private static final String CURRENT = "current";
+    private static final List<String> FILE_KEYS = List.of("ssl.truststore.location", "ssl.keystore.location");
 
     private Profiles() {}
 
@@ -89,6 +90,10 @@ final class Profiles {
         Server server = Server.of(call, Files.exists(file) ? PropertyFile.read(file) : Map.of(), true);
         Properties properties = new Properties();
         properties.putAll(server.properties());
+        // The profile is used from any directory.
+        for (String key : FILE_KEYS) {
+            properties.computeIfPresent(key, (same, path) -> absolute(path.toString()));
+        }
         properties.setProperty(Server.SERVERS, server.addresses());
         Files.createDirectories(folder);
         if (!Files.exists(file)
@@ -101,6 +106,11 @@ final class Profiles {
         }
         return CommandOutput.say(
                 call, "profile " + call.word(0) + ": " + properties.getProperty(Server.SERVERS) + " (" + file + ")");
+    }
+
+    /** An empty value means that there is no file. */
+    private static String absolute(String path) {
+        return path.isBlank() ? path : Path.of(path.strip()).toAbsolutePath().toString();
     }
 
     private static int use(TypedCommand call) throws IOException {

@@ -4,11 +4,13 @@ package io.tailrace.broker.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -85,6 +87,19 @@ final class ProfilesIT {
         run("profiles", "set", "b", "--tls");
         assertThat(run("profiles")).anyMatch(line -> line.matches("b +" + second.address() + " +SASL_SSL .*"));
         assertThat(run("profiles", "--names")).containsExactly("b");
+    }
+
+    @Test
+    void aProfileHasAbsolutePaths() throws Exception {
+        run("profiles", "set", "b", "-X", "ssl.truststore.location=ca.pem", "-X", "ssl.keystore.location=");
+
+        Properties stored = new Properties();
+        stored.load(new StringReader(Files.readString(home.resolve("tailrace/profiles/b.properties"))));
+        assertThat(stored)
+                .containsEntry(
+                        "ssl.truststore.location",
+                        Path.of("ca.pem").toAbsolutePath().toString())
+                .containsEntry("ssl.keystore.location", "");
     }
 
     @Test

@@ -54,7 +54,8 @@ public final class CommandException extends RuntimeException {
         return isRetriable;
     }
 
-    private static String nextStep(Errors error) {
+    /** Returns what the user can do about an error, after a space, or an empty text. */
+    public static String nextStep(Errors error) {
         return switch (error) {
             case TOPIC_AUTHORIZATION_FAILED,
                     GROUP_AUTHORIZATION_FAILED,
