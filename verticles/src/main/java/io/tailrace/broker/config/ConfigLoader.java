@@ -35,7 +35,7 @@ public final class ConfigLoader {
     /** Enables Kafka's environment variables. The container image sets it. */
     private static final String KAFKA_VARIABLES = "TAILRACE_KAFKA_VARIABLES";
 
-    /** Variables for the launcher and the client commands, which are not broker settings. */
+    /** Variables for the launcher, the client commands and the test kit, which are not broker settings. */
     private static final Set<String> LAUNCHER = Set.of(
             "TAILRACE_JVM_OPTS",
             "TAILRACE_HOME",
@@ -46,6 +46,8 @@ public final class ConfigLoader {
             "TAILRACE_SERVER",
             "TAILRACE_PROFILE",
             "TAILRACE_PASSWORD",
+            "TAILRACE_SOURCE_PASSWORD",
+            "TAILRACE_JAVA_HOME",
             KAFKA_VARIABLES);
 
     private static final int FILE = 100;

@@ -18,6 +18,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ConfigLoaderTest {
 
@@ -86,10 +88,11 @@ class ConfigLoaderTest {
                 .hasMessageNotContaining("HOME");
     }
 
-    @Test
-    void startsWhereCommandsHaveAServer() {
+    @ParameterizedTest
+    @ValueSource(strings = {"SERVER", "PROFILE", "PASSWORD", "SOURCE_PASSWORD", "JAVA_HOME"})
+    void ignoresTheVariablesOfCommandsAndOfTheTestKit(String name) {
         assertThat(new ConfigLoader()
-                        .environment(Map.of("TAILRACE_SERVER", "localhost:9092", "TAILRACE_PROFILE", "a"))
+                        .environment(Map.of("TAILRACE_" + name, "a"))
                         .load())
                 .isNotNull();
     }
