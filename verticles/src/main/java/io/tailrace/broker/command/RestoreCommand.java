@@ -131,6 +131,15 @@ final class RestoreCommand {
         }
     }
 
+    /** Returns the command that starts the restored node. It does not repeat the values of {@code -o}, which may be secrets. */
+    private String startCommand() {
+        return "tailrace start"
+                + call.value("--config")
+                        .map(file -> " -c " + (file.contains(" ") ? '"' + file + '"' : file))
+                        .orElse("")
+                + (call.has("--override") ? " (and the same -o options)" : "");
+    }
+
     private void restore(RestorePoint point, BrokerConfig config, PrintWriter out) throws IOException {
         int self = config.node().id();
         SortedSet<Integer> all = nodes(point, config);
@@ -189,7 +198,7 @@ final class RestoreCommand {
                             + (skipped.isEmpty() ? "" : " --skip-tiered")
                             + " --skip-schema-ids " + choices.schemaIdsToSkip());
         } else {
-            out.println("Start it with: tailrace start");
+            out.println("Start it with: " + startCommand());
         }
         int missing = totals.findings().missing().size();
         if (missing > 0) {
