@@ -21,6 +21,8 @@
   <logger name="com.hazelcast" level="WARN"/>
   <!-- Likewise for each attempt to reach a member that is away; that it left is said by the metadata log. -->
   <logger name="com.hazelcast.internal.server.tcp" level="ERROR"/>
+  <!-- Two lines a second while a member that joined at the same time as another waits for its merge. -->
+  <logger name="com.hazelcast.spi.impl.eventservice.impl.operations.RegistrationOperation" level="ERROR"/>
   <!-- It warns that it is switched off, which it is. -->
   <logger name="com.hazelcast.spi.impl.operationexecutor.slowoperationdetector" level="ERROR"/>
   <logger name="io.netty" level="WARN"/>
