@@ -30,20 +30,20 @@ public final class Messaging {
     static Uni<String> run(TailraceClient client) {
         // Start this in as many programs as you like: each mail goes to one worker of the group.
         Cancellable worker = client.consumer(strings(), strings())
-                .process("mailers", "mails", Messaging::deliver)
+                .process("senders", "outbox", Messaging::deliver)
                 .inParallel(64)
-                .onFailure(retry(2, Duration.ofMillis(100)).then(deadLetter("mails-dead")))
+                .onFailure(retry(2, Duration.ofMillis(100)).then(deadLetter("outbox-dead")))
                 .run()
                 .subscribe()
                 .with(ended -> {}, failure -> System.err.println("the worker has stopped: " + failure));
 
         Multi<ProducerRecord<String, String>> mails = Multi.createFrom()
                 .items("ann@example.com", "nowhere", "bob@example.com")
-                .map(address -> new ProducerRecord<>("mails", address, "Your order is on its way."));
+                .map(address -> new ProducerRecord<>("outbox", address, "Your order is on its way."));
         return client.producer(strings(), strings())
                 .sendAll(mails)
                 .chain(() -> client.consumer(strings(), strings())
-                        .read("mails-dead", Start.earliest())
+                        .read("outbox-dead", Start.earliest())
                         .toUni())
                 .map(ConsumerRecord::key)
                 .onTermination()
