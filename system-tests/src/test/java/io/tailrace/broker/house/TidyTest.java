@@ -61,6 +61,14 @@ final class TidyTest {
     private static final Pattern VAGUE =
             Pattern.compile("(Manager|Utils?|Common|Impl|Base|Data|Info|Helper|Misc)\\.java$");
 
+    /** The top folders of every Linux system, and those of the image. */
+    private static final String FOLDERS = "bin|data|dev|etc|lib|mnt|opt|proc|run|sbin|sys|tmp|usr|var";
+
+    /** The first names of HTTP routes, JSON pointers and placeholders. */
+    private static final String NOT_FILES =
+            "access|api|associations|client|compatibility|config|console|contexts|frames|groups"
+                    + "|io|latest|metadata|mode|path|pod|properties|q|rest|rt|schemas|scope|simulated|src|subjects|topics|versions";
+
     @Test
     void bannedCallsAreNotUsed() {
         List<String> found = new ArrayList<>();
@@ -130,14 +138,21 @@ final class TidyTest {
                 .isEmpty();
     }
 
-    /** What belongs to one machine: folders of it, and the host of a package registry. */
+    /** A path of the author's machine means nothing to a reader. */
     @Test
-    void nothingNamesTheMachineItWasWrittenOn() {
-        Pattern machine = Pattern.compile("(^|[^a-z0-9.$}])/(work|farm|root|home/[a-z]+)/[a-z.]"
-                + "|https?://[a-z0-9.-]*(npmjs|pythonhosted|crates|repo1?)[a-z0-9.-]*/");
-        List<String> found = new ArrayList<>();
-        SOURCES.forEach(source -> found.addAll(matches(source, machine)));
-        assertThat(found).isEmpty();
+    void absolutePathsBeginWithAKnownName() {
+        Pattern unknown =
+                Pattern.compile("(?<![^\\s\"'`=:(\\[>])/(?!(%s|%s)/)[a-z]+/[a-z.]".formatted(FOLDERS, NOT_FILES));
+        assertThat(SOURCES.stream().flatMap(source -> matches(source, unknown).stream()))
+                .as("use a relative path, or add the first name of a new route to NOT_FILES")
+                .isEmpty();
+    }
+
+    @Test
+    void nothingNamesAPackageRegistry() {
+        Pattern registry = Pattern.compile("https?://[a-z0-9.-]*(npmjs|pythonhosted|crates|repo1?)[a-z0-9.-]*/");
+        assertThat(SOURCES.stream().flatMap(source -> matches(source, registry).stream()))
+                .isEmpty();
     }
 
     @Test
