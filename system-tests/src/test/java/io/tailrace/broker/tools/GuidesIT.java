@@ -14,6 +14,8 @@ final class GuidesIT {
     @ParameterizedTest
     @CsvSource({
         "backup.md,          Back up a node and restore it",
+        "commands.md,        Write and read a record",
+        "metrics.md,         Read the lag of a group",
         "migration.md,       Move a topic and its group",
         "schema-registry.md, Write and read records with a schema",
         "security.md,        Expose a broker safely",
