@@ -31,6 +31,11 @@ final class Peer implements AutoCloseable {
     /** What Kafka answers while it is at work: no leader yet, load in progress, not available, concurrent transactions. */
     private static final Set<Object> AT_WORK = Set.of((short) 6, (short) 14, (short) 15, (short) 51);
 
+    /** Unlike the other errors, that of a loading coordinator always ends. It is retried for a minute. */
+    private static final Set<Object> LOADING = Set.of((short) 14);
+
+    private static final int LOADING_TRIES = 4_000;
+
     private static final Map<String, Object> CLOSED = Map.of(OUTCOME, "connection closed");
     private static final Map<String, Object> SILENCE = Map.of(OUTCOME, "no answer");
 
@@ -116,21 +121,21 @@ final class Peer implements AutoCloseable {
 
     private Map<String, Object> patientlyAsk(Step step) throws IOException {
         Map<String, Object> answer = ask(step);
-        for (int i = 0; i < TRIES && isAtWork(answer); i++) {
+        for (int i = 0; i < (hasError(answer, LOADING) ? LOADING_TRIES : TRIES) && hasError(answer, AT_WORK); i++) {
             LockSupport.parkNanos(PAUSE_NS);
             answer = ask(step);
         }
         return answer;
     }
 
-    private static boolean isAtWork(Object answer) {
+    private static boolean hasError(Object answer, Set<Object> codes) {
         return switch (answer) {
             case Map<?, ?> fields ->
                 fields.entrySet().stream()
                         .anyMatch(it -> ((String) it.getKey()).endsWith("error_code")
-                                ? AT_WORK.contains(it.getValue())
-                                : it.getValue() != null && isAtWork(it.getValue()));
-            case List<?> elements -> elements.stream().anyMatch(it -> it != null && isAtWork(it));
+                                ? codes.contains(it.getValue())
+                                : it.getValue() != null && hasError(it.getValue(), codes));
+            case List<?> elements -> elements.stream().anyMatch(it -> it != null && hasError(it, codes));
             default -> false;
         };
     }

@@ -243,15 +243,13 @@ class TransactionsIT {
 
     @Test
     void aTransactionOutlivesARestartOfItsCoordinator(@TempDir Path own) throws Exception {
-        BrokerFixture node = BrokerFixture.start(own);
-        int port = node.port();
+        BrokerFixture node = BrokerFixture.startToRestart(own);
         TopicPartition partition = node.topic("outlives", 1);
         try (KafkaProducer<byte[], byte[]> producer = node.producer("transactional.id", "outlives")) {
             producer.initTransactions();
             producer.beginTransaction();
             producer.send(record(partition, "before")).get();
-            node.close();
-            node = BrokerFixture.start(own, "listeners", "PLAINTEXT://127.0.0.1:" + port);
+            node.restart();
             producer.send(record(partition, "after")).get();
             producer.commitTransaction();
             try (KafkaConsumer<byte[], byte[]> reader = node.consumer(partition, "isolation.level", "read_committed")) {
