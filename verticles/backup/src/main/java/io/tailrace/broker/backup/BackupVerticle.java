@@ -103,7 +103,13 @@ public final class BackupVerticle extends VerticleBase {
                 Map<String, String> id = BackupSettings.newFolder(nowMs, random);
                 yield change(id, dryRun).map(id.get(BackupFolder.ID_SETTING));
             }
-            default -> restoreTopic(name, arguments, dryRun);
+            default -> {
+                try {
+                    yield restoreTopic(RestoreRequest.parse(name, arguments), dryRun);
+                } catch (IOException malformed) {
+                    yield Future.failedFuture(malformed);
+                }
+            }
         };
     }
 
@@ -120,15 +126,15 @@ public final class BackupVerticle extends VerticleBase {
      * Starts the restore of a topic, or returns the report of the one that was started with the same token. Checking
      * the topic's data can outlast a request, so the command line polls with that token.
      */
-    private synchronized Future<String> restoreTopic(String topic, Map<String, String> arguments, boolean dryRun) {
-        String token = arguments.getOrDefault(BackupProtocol.TOKEN, "");
+    private synchronized Future<String> restoreTopic(RestoreRequest request, boolean dryRun) {
+        String token = request.token();
         PendingRestore restore = pending;
         if (restore == null || token.isEmpty() || !restore.token().equals(token)) {
             AtomicLong polledNs = new AtomicLong(System.nanoTime());
             BooleanSupplier isAwaited = () -> !stopped && System.nanoTime() - polledNs.get() < ABANDONED_NS;
             Future<String> report = runExclusively(
                     preparingRestore, () -> new TopicRestore(services, folders(), this::ask, deadlines, isAwaited)
-                            .begin(topic, arguments, dryRun));
+                            .begin(request, dryRun));
             if (token.isEmpty() || report.failed()) {
                 return report;
             }

@@ -64,22 +64,24 @@ record TopicRestore(
     private static final int MAX_LINES = 50;
 
     /** Checks the backup and starts the restore, unless this is a dry run. Returns the report for the operator. */
-    String begin(String topic, Map<String, String> arguments, boolean dryRun) throws IOException {
+    String begin(RestoreRequest request, boolean dryRun) throws IOException {
         ClusterImage live = services.metadata().image();
-        String name = arguments.getOrDefault(BackupProtocol.AS, topic);
+        String topic = request.topic();
+        String name = request.name();
         if (Topic.isInternal(topic) || Topic.isInternal(name)) {
             throw new IOException("the topics of coordinators are restored only with the whole cluster");
         }
         if (live.topic(name).isPresent()) {
             throw new IOException("the topic " + name + " exists; choose another name with --as, or delete it first");
         }
-        boolean isPartial = arguments.containsKey(BackupProtocol.PARTIAL);
+        boolean isPartial = request.isPartial();
         Set<String> warnings = new LinkedHashSet<>();
-        RestorePoint point = point(topic, arguments, live, warnings::add);
+        RestorePoint point = point(request, live, warnings::add);
         TopicImage old = point.catalog().image().topic(topic).orElseThrow();
         checkLag(point.catalog(), old, isPartial).ifPresent(warnings::add);
-        Map<String, String> settings = settings(old, arguments);
-        ControllerRequest.NewTopic wanted = newTopic(name, old, settings, arguments, live);
+        Map<String, String> settings = new TreeMap<>(ImportState.ofUsers(old.configs()));
+        settings.putAll(request.settings());
+        ControllerRequest.NewTopic wanted = newTopic(request, old, settings, live);
         requireRestoringReleases(live);
         submit(new ControllerRequest.CreateTopics(List.of(wanted), true));
 
@@ -91,7 +93,7 @@ record TopicRestore(
         long bytes = copies(point, old).values().stream()
                 .mapToLong(PartitionCopy::bytes)
                 .sum();
-        boolean canWait = arguments.containsKey(BackupProtocol.TOKEN);
+        boolean canWait = !request.token().isEmpty();
         check(point, old, findings, bytes <= ALWAYS_CHECKED_BYTES || (canWait && (dryRun || isPartial)));
         List<String> missing = new ArrayList<>(findings.missing());
         if (!missing.isEmpty() && !isPartial) {
@@ -185,16 +187,6 @@ record TopicRestore(
         }
     }
 
-    private static Map<String, String> settings(TopicImage old, Map<String, String> arguments) {
-        Map<String, String> settings = new TreeMap<>(ImportState.ofUsers(old.configs()));
-        arguments.forEach((key, value) -> {
-            if (key.startsWith(BackupProtocol.CONFIG)) {
-                settings.put(key.substring(BackupProtocol.CONFIG.length()), value);
-            }
-        });
-        return settings;
-    }
-
     /**
      * Throws unless all nodes run a release that can restore topics. An older controller could not read the requests,
      * and an older leader would accept producers during the restore.
@@ -218,15 +210,15 @@ record TopicRestore(
      * Finds the restore point for a topic. Without {@code --at}, a deleted topic of that name is preferred, because
      * clients may have recreated it since.
      */
-    private RestorePoint point(
-            String topic, Map<String, String> arguments, ClusterImage live, Consumer<String> warnings)
+    private RestorePoint point(RestoreRequest request, ClusterImage live, Consumer<String> warnings)
             throws IOException {
-        String other = arguments.get(BackupProtocol.BACKUP);
+        String topic = request.topic();
+        String other = request.backup().orElse(null);
         BackupFolder folder = other != null ? folders.any(other) : folders.own(live);
-        long atMs = number(arguments, BackupProtocol.AT_MS).orElse(Long.MAX_VALUE);
+        long atMs = request.atMs().orElse(Long.MAX_VALUE);
         Predicate<TopicImage> isWhole = it -> TopicSource.of(it).isEmpty();
         Optional<RestorePoint> found = Optional.empty();
-        if (!arguments.containsKey(BackupProtocol.AT_MS)) {
+        if (request.atMs().isEmpty()) {
             found = RestorePoint.findWith(
                     folder, topic, isWhole.and(it -> live.topic(it.id()).isEmpty()), atMs, warnings);
         }
@@ -238,24 +230,18 @@ record TopicRestore(
     }
 
     private static ControllerRequest.NewTopic newTopic(
-            String name, TopicImage old, Map<String, String> own, Map<String, String> arguments, ClusterImage live)
-            throws IOException {
+            RestoreRequest request, TopicImage old, Map<String, String> own, ClusterImage live) {
         PartitionImage first = old.partitions().getFirst();
         long before = first.replicas().size() - (long) first.addingReplicas().size();
-        long replicas =
-                number(arguments, BackupProtocol.REPLICAS).orElse(Math.min(before, ScalingNodes.placeable(live)));
+        long replicas = request.replicas().orElse(Math.min(before, ScalingNodes.placeable(live)));
         Map<String, Optional<String>> settings = new TreeMap<>();
         own.forEach((key, value) -> settings.put(key, Optional.of(value)));
         return new ControllerRequest.NewTopic(
-                name, old.partitions().size(), Math.clamp(replicas, 0, Short.MAX_VALUE), new TreeMap<>(), settings);
-    }
-
-    private static Optional<Long> number(Map<String, String> arguments, String name) throws IOException {
-        try {
-            return Optional.ofNullable(arguments.get(name)).map(Long::valueOf);
-        } catch (NumberFormatException malformed) {
-            throw new IOException(name + " must be a number", malformed);
-        }
+                request.name(),
+                old.partitions().size(),
+                Math.clamp(replicas, 0, Short.MAX_VALUE),
+                new TreeMap<>(),
+                settings);
     }
 
     private void submit(ControllerRequest request) throws IOException {
