@@ -14,7 +14,7 @@ import io.tailrace.broker.metrics.KafkaMBeans;
 import io.tailrace.broker.metrics.NodeMetrics;
 import io.tailrace.broker.metrics.Scrape;
 import io.tailrace.broker.net.KafkaWebSockets;
-import io.tailrace.broker.net.ListenerPorts;
+import io.tailrace.broker.net.ListenerDependencies;
 import io.tailrace.broker.net.RequestBudget;
 import io.tailrace.broker.net.ServerTls;
 import io.tailrace.broker.peer.DirectMembership;
@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 /**
  * One node: a {@link NodeCore} with its cluster port, its listeners and the gateway.
  *
- * <p>A node of a cluster first finds the others ({@link ClusterSeat}), and then claims its directories. It starts one
+ * <p>A node of a cluster first finds the others ({@link ClusterPort}), and then claims its directories. It starts one
  * ordered list of {@link Component}s: those of the core, and then its own. So the listeners accept connections only when
  * the node is registered, and no client sees an empty cluster. The components stop in reverse order.
  *
@@ -67,22 +67,23 @@ public final class Broker {
 
     private final Vertx vertx;
     private final BrokerConfig config;
-    private final ClusterSeat seat;
+    private final ClusterPort clusterPort;
     private final NodeStorage storage;
     private final NodeCore core;
     private final GatewayDeployment gateway;
-    private final ListenerPorts listenerPorts;
+    private final ListenerDependencies listenerDeps;
     private volatile @Nullable KafkaListeners listeners;
     private volatile OptionalInt httpPort = OptionalInt.empty();
 
-    private Broker(Vertx vertx, BrokerConfig config, ClusterSeat seat, NodeStorage storage) {
+    private Broker(Vertx vertx, BrokerConfig config, ClusterPort clusterPort, NodeStorage storage) {
         this.vertx = vertx;
         this.config = config;
-        this.seat = seat;
+        this.clusterPort = clusterPort;
         this.storage = storage;
-        this.core = new NodeCore(vertx, config, seat, storage.directories(), storage.claimed(), storage.restored());
+        this.core =
+                new NodeCore(vertx, config, clusterPort, storage.directories(), storage.claimed(), storage.restored());
         this.gateway = new GatewayDeployment(vertx, config);
-        this.listenerPorts = ListenerPorts.plain(
+        this.listenerDeps = ListenerDependencies.plain(
                         new RequestBudget(config.network().queuedMaxBytes()), core.metrics.listeners())
                 .with(core.gatekeeper.quotas());
     }
@@ -103,9 +104,10 @@ public final class Broker {
         Future<Vertx> made = tls.map(
                         it -> VertxSettings.createClustered(config.node().id(), config.cluster(), it, losses))
                 .orElseGet(() -> Future.succeededFuture(VertxSettings.create()));
-        made.onFailure(started::fail).onSuccess(vertx -> ClusterSeat.take(vertx, config, tls)
-                .compose(seat -> vertx.<NodeStorage>executeBlocking(() -> NodeStorage.open(config, seat.clusterId()))
-                        .map(storage -> new Broker(vertx, config, seat, storage)))
+        made.onFailure(started::fail).onSuccess(vertx -> ClusterPort.take(vertx, config, tls)
+                .compose(clusterPort -> vertx.<NodeStorage>executeBlocking(
+                                () -> NodeStorage.open(config, clusterPort.clusterId()))
+                        .map(storage -> new Broker(vertx, config, clusterPort, storage)))
                 .onSuccess(broker -> {
                     losses.tell(broker);
                     unlessBroken(broker.startComponents(), broker.broken())
@@ -158,7 +160,7 @@ public final class Broker {
     }
 
     private Future<?> startComponents() {
-        seat.membership().ifPresent(it -> vertx.setTimer(MAX_MEMBERSHIP_DELAY_MS, late -> it.begin()));
+        clusterPort.membership().ifPresent(it -> vertx.setTimer(MAX_MEMBERSHIP_DELAY_MS, late -> it.begin()));
         return core.start(List.of(
                 new Component("listeners", this::listen, this::closeListeners),
                 Component.starting("membership", this::joinMembership),
@@ -169,7 +171,7 @@ public final class Broker {
 
     private Future<?> listen() {
         KafkaListeners opening = new KafkaListeners(
-                vertx, core.live, core.gatekeeper, core.apis(), listenerPorts, core.metadata::readdress);
+                vertx, core.live, core.gatekeeper, core.apis(), listenerDeps, core.metadata::readdress);
         listeners = opening;
         return opening.listen(config.listeners().bound());
     }
@@ -180,7 +182,7 @@ public final class Broker {
     }
 
     private Future<?> joinMembership() {
-        seat.membership().ifPresent(DirectMembership::begin);
+        clusterPort.membership().ifPresent(DirectMembership::begin);
         return Future.succeededFuture();
     }
 
@@ -222,7 +224,7 @@ public final class Broker {
                                 traffic,
                                 scrape,
                                 storage.space(),
-                                seat::conflict,
+                                clusterPort::conflict,
                                 core.tiering::problems,
                                 metrics.gateway()))
                 .onSuccess(port -> httpPort = port);
@@ -234,13 +236,14 @@ public final class Broker {
         return new KafkaWebSockets(
                 ListenerSettings.of(address, config),
                 core.apis(),
-                listenerPorts
+                listenerDeps
                         .with(new LiveAdmission(core.live, core.gatekeeper.admission(address)))
                         .with(core.gatekeeper.authenticators(address)));
     }
 
     private Future<?> watchCertificates() {
-        seat.peers()
+        clusterPort
+                .peers()
                 .ifPresent(it ->
                         core.live.onChange(changed -> it.renew(changed.cluster().certificates())));
         new CertificateWatch(core.live).start(vertx);

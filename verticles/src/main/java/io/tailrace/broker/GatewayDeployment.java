@@ -11,8 +11,8 @@ import io.tailrace.broker.net.KafkaWebSockets;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.GatewayConfig;
+import io.tailrace.gateway.GatewayDependencies;
 import io.tailrace.gateway.GatewayMetrics;
-import io.tailrace.gateway.GatewayPorts;
 import io.tailrace.gateway.GatewayVerticle;
 import io.tailrace.gateway.KafkaSockets;
 import io.tailrace.gateway.access.Access;
@@ -138,7 +138,7 @@ final class GatewayDeployment {
                 new UserRates(),
                 new Signals(vertx, nodeId, metadata),
                 new Audience(vertx, nodeId, metadata));
-        GatewayPorts ports = new GatewayPorts(
+        GatewayDependencies deps = new GatewayDependencies(
                 new ValidatedLogs(peers.logs(), metadata, new SchemaValidation(peers.registry())),
                 metadata,
                 door.access(),
@@ -151,7 +151,7 @@ final class GatewayDeployment {
                 users,
                 (loop, context) -> kafkaLoop(kafka.open(loop, context)),
                 new HttpNewcomers(DescriptorReserve.ofThisProcess()),
-                new GatewayPorts.Telling(
+                new GatewayDependencies.Telling(
                         telling.traffic(),
                         new LagHistory(),
                         NodeHistory.of(metadata),
@@ -166,7 +166,7 @@ final class GatewayDeployment {
                 new DeploymentOptions().setInstances(Runtime.getRuntime().availableProcessors());
         return vertx.deployVerticle(
                         () -> {
-                            GatewayVerticle loop = new GatewayVerticle(settings, ports, bound::set);
+                            GatewayVerticle loop = new GatewayVerticle(settings, deps, bound::set);
                             loops.add(loop);
                             return loop;
                         },

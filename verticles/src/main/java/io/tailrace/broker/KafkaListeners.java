@@ -5,7 +5,7 @@ import io.tailrace.broker.access.Gatekeeper;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ListenerAddress;
 import io.tailrace.broker.net.KafkaListener;
-import io.tailrace.broker.net.ListenerPorts;
+import io.tailrace.broker.net.ListenerDependencies;
 import io.tailrace.broker.request.ApiRegistry;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -35,7 +35,7 @@ final class KafkaListeners {
     private final LiveConfig live;
     private final Gatekeeper gatekeeper;
     private final ApiRegistry apis;
-    private final ListenerPorts ports;
+    private final ListenerDependencies deps;
     private final Function<List<ListenerAddress>, Future<?>> announce;
     private final Map<ListenerAddress, Open> open = new LinkedHashMap<>();
     private Future<?> settled = Future.succeededFuture();
@@ -49,13 +49,13 @@ final class KafkaListeners {
             LiveConfig live,
             Gatekeeper gatekeeper,
             ApiRegistry apis,
-            ListenerPorts ports,
+            ListenerDependencies deps,
             Function<List<ListenerAddress>, Future<?>> announce) {
         this.vertx = vertx;
         this.live = live;
         this.gatekeeper = gatekeeper;
         this.apis = apis;
-        this.ports = ports;
+        this.deps = deps;
         this.announce = announce;
     }
 
@@ -105,7 +105,7 @@ final class KafkaListeners {
                 vertx,
                 ListenerSettings.of(address, live.get()).with(gatekeeper.tls(address)),
                 apis,
-                ports.with(new LiveAdmission(live, gatekeeper.admission(address)))
+                deps.with(new LiveAdmission(live, gatekeeper.admission(address)))
                         .with(gatekeeper.authenticators(address)));
         return listener.listen()
                 .recover(failure -> Future.failedFuture(new IOException(

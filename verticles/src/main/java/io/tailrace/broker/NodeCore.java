@@ -20,7 +20,7 @@ import io.tailrace.broker.log.MovePace;
 import io.tailrace.broker.log.OpenFileShare;
 import io.tailrace.broker.log.PartitionLogVerticle;
 import io.tailrace.broker.log.ScrubVerticle;
-import io.tailrace.broker.log.ShardPorts;
+import io.tailrace.broker.log.ShardDependencies;
 import io.tailrace.broker.log.ShardRules;
 import io.tailrace.broker.log.SyncPriority;
 import io.tailrace.broker.metrics.NodeMetrics;
@@ -29,8 +29,8 @@ import io.tailrace.broker.mirror.OwnCluster;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.broker.nodes.NodeCallVerticle;
 import io.tailrace.broker.nodes.NodeCalls;
+import io.tailrace.broker.replication.ReplicaDependencies;
 import io.tailrace.broker.replication.ReplicaFetcherVerticle;
-import io.tailrace.broker.replication.ReplicaPorts;
 import io.tailrace.broker.replication.ReplicaServerVerticle;
 import io.tailrace.broker.request.ApiRegistry;
 import io.tailrace.broker.schemas.NodeRegistry;
@@ -228,7 +228,7 @@ public final class NodeCore {
                 config.transactions().producerIdExpirationMs(),
                 config.cluster().replicaLagMaxMs(),
                 config.fetch().byRack());
-        ShardPorts shardPorts = new ShardPorts(
+        ShardDependencies shardDeps = new ShardDependencies(
                 bus,
                 metadata.view(),
                 directories,
@@ -243,7 +243,7 @@ public final class NodeCore {
                 tiering.store());
         List<Future<?>> started = new ArrayList<>();
         for (int shard = 0; shard < config.node().shards(); shard++) {
-            PartitionLogVerticle log = new PartitionLogVerticle(shard, rules, shardPorts);
+            PartitionLogVerticle log = new PartitionLogVerticle(shard, rules, shardDeps);
             logs.add(log);
             started.add(vertx.deployVerticle(log, PartitionLogVerticle.options(shard))
                     .onSuccess(deployed::accept));
@@ -252,7 +252,7 @@ public final class NodeCore {
     }
 
     private Future<?> startReplication(Consumer<String> deployed) {
-        ReplicaPorts replicaPorts = new ReplicaPorts(
+        ReplicaDependencies replicaDeps = new ReplicaDependencies(
                 config.node().id(),
                 metadata.incarnationId(),
                 bus,
@@ -261,16 +261,16 @@ public final class NodeCore {
                 config.cluster().replicaLagMaxMs(),
                 config.storage().scrub().rules().maxBytesPerSecond(),
                 config.cluster().moveBytesPerSecond());
-        return vertx.deployVerticle(new ReplicaServerVerticle(replicaPorts))
+        return vertx.deployVerticle(new ReplicaServerVerticle(replicaDeps))
                 .onSuccess(deployed::accept)
-                .compose(serving -> vertx.deployVerticle(new ReplicaFetcherVerticle(replicaPorts)))
+                .compose(serving -> vertx.deployVerticle(new ReplicaFetcherVerticle(replicaDeps)))
                 .onSuccess(deployed::accept);
     }
 
     private Future<?> startGroups(Consumer<String> deployed) {
         GroupConfig groups = config.groups();
         MetadataView view = metadata.view();
-        GroupCoordinatorVerticle.Ports groupPorts = new GroupCoordinatorVerticle.Ports(
+        GroupCoordinatorVerticle.Dependencies groupDeps = new GroupCoordinatorVerticle.Dependencies(
                 bus,
                 view,
                 metadata.properties()::layers,
@@ -284,7 +284,7 @@ public final class NodeCore {
                                 (table, classic) -> new ShareKind(groups.share().rules(), table, view::image))));
         List<Future<?>> started = new ArrayList<>();
         for (int shard = 0; shard < config.node().shards(); shard++) {
-            started.add(vertx.deployVerticle(new GroupCoordinatorVerticle(shard, groupPorts))
+            started.add(vertx.deployVerticle(new GroupCoordinatorVerticle(shard, groupDeps))
                     .onSuccess(deployed::accept));
         }
         return Future.all(started);
@@ -295,7 +295,7 @@ public final class NodeCore {
                 new TransactionRules(config.transactions().transactionalIdExpirationMs(), TRANSACTION_EXPIRY_CHECK_MS);
         MetadataView view = metadata.view();
         int nodeId = config.node().id();
-        TransactionCoordinatorVerticle.Ports transactionPorts = new TransactionCoordinatorVerticle.Ports(
+        TransactionCoordinatorVerticle.Dependencies transactionDeps = new TransactionCoordinatorVerticle.Dependencies(
                 bus,
                 view,
                 metadata.properties()::layers,
@@ -304,7 +304,7 @@ public final class NodeCore {
                 new GroupCoordinators(bus, view, nodeId),
                 rules);
         return new TransactionCoordinatorVerticle(
-                transactionPorts,
+                transactionDeps,
                 logs.stream().map(PartitionLogVerticle::context).toList(),
                 backup.markers());
     }

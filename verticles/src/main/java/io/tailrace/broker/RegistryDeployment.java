@@ -8,7 +8,7 @@ import io.tailrace.broker.gateway.ClusterLogs;
 import io.tailrace.broker.group.CoordinatorTopics;
 import io.tailrace.broker.nodes.NodeCalls;
 import io.tailrace.broker.schemas.NodeRegistry;
-import io.tailrace.broker.schemas.RegistryPorts;
+import io.tailrace.broker.schemas.RegistryDependencies;
 import io.vertx.core.Vertx;
 
 /** Connects the schema registry to the parts of its node. */
@@ -19,13 +19,13 @@ final class RegistryDeployment {
     static NodeRegistry of(Vertx vertx, BrokerConfig config, Bus bus, NodeMetadata metadata, NodeCalls calls) {
         int nodeId = config.node().id();
         RegistryConfig registry = config.http().registry();
-        RegistryPorts ports = new RegistryPorts(
+        RegistryDependencies deps = new RegistryDependencies(
                 vertx,
                 nodeId,
                 metadata.view(),
                 bus,
                 new ClusterLogs(vertx, nodeId, bus, metadata.view(), calls),
                 new CoordinatorTopics(metadata.view(), metadata.controller(), registry.topics()));
-        return new NodeRegistry(ports, registry.isEnabled());
+        return new NodeRegistry(deps, registry.isEnabled());
     }
 }

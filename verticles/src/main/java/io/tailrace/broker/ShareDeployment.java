@@ -6,7 +6,7 @@ import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.gateway.ClusterLogs;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.broker.nodes.NodeCalls;
-import io.tailrace.broker.share.DeadLetterPorts;
+import io.tailrace.broker.share.DeadLetterDependencies;
 import io.tailrace.broker.share.SharePartitionsVerticle;
 import io.tailrace.broker.share.ShareStateVerticle;
 import io.tailrace.broker.share.ShareStates;
@@ -24,12 +24,12 @@ record ShareDeployment(
     /** @param deployed receives the deployment id of each verticle */
     Future<?> start(Consumer<String> deployed) {
         MetadataView view = metadata.view();
-        DeadLetterPorts deadLetters = new DeadLetterPorts(
+        DeadLetterDependencies deadLetters = new DeadLetterDependencies(
                 new ClusterLogs(vertx, nodeId, bus, view, calls)::ask,
                 metadata.controller(),
                 new ProducerIds(metadata.controller(), view, nodeId)::next,
                 () -> live.get().groups().share().createsDeadLetterTopics());
-        SharePartitionsVerticle.Ports ports = new SharePartitionsVerticle.Ports(
+        SharePartitionsVerticle.Dependencies deps = new SharePartitionsVerticle.Dependencies(
                 bus,
                 view,
                 nodeId,
@@ -40,7 +40,7 @@ record ShareDeployment(
         started.add(vertx.deployVerticle(new ShareStateVerticle(bus, view, metadata.properties()::layers, nodeId))
                 .onSuccess(deployed::accept));
         for (int shard = 0; shard < bus.shardCount(); shard++) {
-            started.add(vertx.deployVerticle(new SharePartitionsVerticle(shard, ports))
+            started.add(vertx.deployVerticle(new SharePartitionsVerticle(shard, deps))
                     .onSuccess(deployed::accept));
         }
         return Future.all(started);

@@ -6,7 +6,7 @@ import io.tailrace.broker.config.ClusterConfig;
 import io.tailrace.broker.membership.HazelcastMembership;
 import io.tailrace.broker.membership.MembershipConfig;
 import io.tailrace.broker.peer.DirectMembership;
-import io.tailrace.broker.peer.NodeSeat;
+import io.tailrace.broker.peer.NodeEndpoints;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.peer.PeerSecret;
 import io.tailrace.broker.trust.BusTransport;
@@ -97,7 +97,10 @@ final class VertxSettings {
         OlderNodes older = new OlderNodes(
                 tls, config.bootstrap().stream().map(PeerAddress::membership).toList());
         DirectMembership member = new DirectMembership(
-                new NodeSeat(nodeId, advertised, UUID.randomUUID().toString(), tls.isOn()), membership, tls, older);
+                new NodeEndpoints(nodeId, advertised, UUID.randomUUID().toString(), tls.isOn()),
+                membership,
+                tls,
+                older);
         VertxBuilder builder = Vertx.builder().with(options).withClusterManager(member);
         if (tls.isOn()) {
             builder.withTransport(new BusTransport(tls, older, bound.busPort(), member::isEncryptedBus));

@@ -40,19 +40,19 @@ public final class GatewayVerticle extends VerticleBase {
     private static final int FREE_PORT = -1_000_000;
 
     private final GatewayConfig config;
-    private final GatewayPorts ports;
+    private final GatewayDependencies deps;
     private final IntConsumer onListening;
     private volatile @Nullable Listener listener;
     private @Nullable WorkerExecutor workers;
 
     /** @param onListening receives the port when this instance listens, on its event loop */
-    public GatewayVerticle(GatewayConfig config, GatewayPorts ports, IntConsumer onListening) {
+    public GatewayVerticle(GatewayConfig config, GatewayDependencies deps, IntConsumer onListening) {
         this.config = config;
-        this.ports = ports;
+        this.deps = deps;
         this.onListening = onListening;
     }
 
-    /** Creates the node's publish sessions, for {@link GatewayPorts}. */
+    /** Creates the node's publish sessions, for {@link GatewayDependencies}. */
     public static PublishSessions sessions() {
         return new PublishSessions(Limits.defaults());
     }
@@ -63,28 +63,28 @@ public final class GatewayVerticle extends VerticleBase {
                 WORKERS, Math.max(2, Runtime.getRuntime().availableProcessors()));
         workers = pool;
         Later later = later();
-        LogReads reads = new LogReads(ports.logs(), ports.keys(), ports.metadata(), pool, later);
+        LogReads reads = new LogReads(deps.logs(), deps.keys(), deps.metadata(), pool, later);
         EventLoopServices loop = new EventLoopServices(
                 vertx,
                 reads,
-                new LogSearch(ports.logs(), ports.keys(), pool),
-                new Tails(ports.tails(), ports.logs(), pool, later),
-                new Publisher(ports.logs()),
-                new Growth(context, ports.metadata()),
-                ports.apis(),
-                ports.users(),
-                ports.telling().metrics());
-        AdminRoutes admin = new AdminRoutes(new AdminRoutes.Ports(
+                new LogSearch(deps.logs(), deps.keys(), pool),
+                new Tails(deps.tails(), deps.logs(), pool, later),
+                new Publisher(deps.logs()),
+                new Growth(context, deps.metadata()),
+                deps.apis(),
+                deps.users(),
+                deps.telling().metrics());
+        AdminRoutes admin = new AdminRoutes(new AdminRoutes.Dependencies(
                 config.nodeId(),
-                ports.apis(),
-                ports.metadata(),
-                ports.logs(),
-                ports.telling().traffic(),
-                ports.telling().lags(),
-                ports.telling().nodes(),
-                ports.node(),
+                deps.apis(),
+                deps.metadata(),
+                deps.logs(),
+                deps.telling().traffic(),
+                deps.telling().lags(),
+                deps.telling().nodes(),
+                deps.node(),
                 pool,
-                ports.users().audience()));
+                deps.users().audience()));
         vertx.setPeriodic(SAMPLE_MS, turn -> admin.sampler().tick());
         Listener.Rules rules = new Listener.Rules(
                 config.nodeId(),
@@ -93,18 +93,18 @@ public final class GatewayVerticle extends VerticleBase {
                 config.compresses(),
                 config.developmentTopic(),
                 config.tls(),
-                ports.access());
+                deps.access());
         Served served = new Served(
                 loop,
                 new Assets(),
                 admin,
-                ports.registry(),
-                ports.telling().scrape(),
-                ports.telling().troubles(),
-                ports.sessions(),
-                ports.kafka().open(vertx, context),
-                ports.newcomers());
-        Listener made = new Listener(vertx, config.host(), rules, ports.metadata(), served);
+                deps.registry(),
+                deps.telling().scrape(),
+                deps.telling().troubles(),
+                deps.sessions(),
+                deps.kafka().open(vertx, context),
+                deps.newcomers());
+        Listener made = new Listener(vertx, config.host(), rules, deps.metadata(), served);
         listener = made;
         return made.listen(config.port() == 0 ? FREE_PORT : config.port(), config.host())
                 .onSuccess(onListening::accept)

@@ -30,7 +30,7 @@ final class PartitionList extends AbstractList<PartitionImage> implements Random
         this.size = size;
     }
 
-    /** Returns an immutable copy, or the argument if it is already immutable. */
+    /** Returns an immutable copy, or the argument if it is a {@code PartitionList}. */
     static List<PartitionImage> copyOf(List<PartitionImage> partitions) {
         if (partitions instanceof PartitionList || partitions.size() <= CHUNK) {
             return partitions instanceof PartitionList ? partitions : List.copyOf(partitions);

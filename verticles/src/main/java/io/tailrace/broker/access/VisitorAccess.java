@@ -63,13 +63,13 @@ record VisitorAccess(
     }
 
     @Override
-    public boolean asksWho() {
+    public boolean requiresLogin() {
         return passwords.isPresent();
     }
 
     /** Without passwords, seals are not checked either. */
     @Override
-    public Optional<byte[]> seal(String user, byte[] text) {
+    public Optional<byte[]> sign(String user, byte[] text) {
         return passwords.map(known -> known.seal(user, secret, text)).orElseGet(() -> Optional.of(new byte[0]));
     }
 
@@ -101,12 +101,12 @@ record VisitorAccess(
     }
 
     @Override
-    public void tell(AccessEvent event) {
+    public void audit(AccessEvent event) {
         audit.ifPresent(log -> log.gateway(event));
     }
 
     @Override
-    public Future<Boolean> knows(String user, String password) {
+    public Future<Boolean> verifyPassword(String user, String password) {
         return vertx.executeBlocking(
                         () -> passwords
                                 .filter(known -> known.matches(user, password))

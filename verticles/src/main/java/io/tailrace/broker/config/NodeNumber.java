@@ -40,7 +40,7 @@ final class NodeNumber {
     /** Nodes without storage are copies of another service, with the same numbers in their names. */
     private static final int WITHOUT_STORAGE = 1_000;
 
-    private static final long PATIENCE_S = 20;
+    private static final long TIMEOUT_S = 20;
 
     private NodeNumber() {}
 
@@ -92,7 +92,7 @@ final class NodeNumber {
 
     private static @Nullable Object await(Future<?> future) throws IOException {
         try {
-            return future.toCompletionStage().toCompletableFuture().get(PATIENCE_S, TimeUnit.SECONDS);
+            return future.toCompletionStage().toCompletableFuture().get(TIMEOUT_S, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException nameless) {
             throw new IOException("the DNS server has no name for this machine (" + nameless + ")", nameless);
         } catch (InterruptedException stopping) {

@@ -86,7 +86,7 @@ public record SecurityConfig(
             "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, GSSAPI, separated by commas",
             "SASL mechanisms of SASL_PLAINTEXT and SASL_SSL listeners. Create users with kafka-configs.sh. OAUTHBEARER"
                     + " accepts tokens of your identity provider, and GSSAPI accepts Kerberos tickets.");
-    private static final Key<Long> LONGEST_LOGIN = Key.number(
+    private static final Key<Long> MAX_REAUTH_MS = Key.number(
             "connections.max.reauth.ms",
             0,
             0,
@@ -136,7 +136,7 @@ public record SecurityConfig(
                             Stream.concat(TokenIssuer.KEYS.stream(), KerberosConfig.KEYS.stream()),
                             Stream.of(
                                     ENABLED,
-                                    LONGEST_LOGIN,
+                                    MAX_REAUTH_MS,
                                     AUTHORIZER,
                                     SUPER_USERS,
                                     OPEN,
@@ -157,7 +157,7 @@ public record SecurityConfig(
         return matcher.matches()
                 && (OF_MECHANISM.matcher(matcher.group(1)).matches()
                         || ENABLED.name().equals(matcher.group(1))
-                        || LONGEST_LOGIN.name().equals(matcher.group(1))
+                        || MAX_REAUTH_MS.name().equals(matcher.group(1))
                         || Stream.of(TlsConfig.KEYS, TokenIssuer.KEYS, KerberosConfig.KEYS)
                                 .flatMap(List::stream)
                                 .anyMatch(key -> key.name().equals(matcher.group(1))));
@@ -201,7 +201,7 @@ public record SecurityConfig(
                 users(settings, listener),
                 mechanisms.contains(OAUTHBEARER) ? TokenIssuer.from(settings, listener) : Optional.empty(),
                 kerberos,
-                settings.get(listener, LONGEST_LOGIN));
+                settings.get(listener, MAX_REAUTH_MS));
     }
 
     /**

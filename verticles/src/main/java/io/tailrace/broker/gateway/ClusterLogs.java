@@ -50,7 +50,7 @@ import org.apache.kafka.common.protocol.Errors;
 public final class ClusterLogs implements LogShards {
 
     /** Beyond what the other node may wait. */
-    private static final long PATIENCE_MS = 10_000;
+    private static final long TIMEOUT_MS = 10_000;
 
     private static final int NOT_LOCAL = -1;
 
@@ -78,7 +78,8 @@ public final class ClusterLogs implements LogShards {
         return ask(partition, request, Optional.empty());
     }
 
-    /** @param sender the leadership that the partition's leader checks, also if that is this node */
+    /** @param sender the sender's claim to lead a partition. The receiver rejects the request if that leadership has ended, even
+     *     if the receiver is this node */
     @SuppressWarnings("unchecked") // each request has its own type of reply
     public <R> Future<R> ask(PartitionKey partition, LogRequest<R> request, Optional<LeaderClaim> sender) {
         int leader = leader(metadata.image(), partition);
@@ -138,7 +139,7 @@ public final class ClusterLogs implements LogShards {
     }
 
     private Future<?> describe(BrokerImage broker, Map<Integer, List<DescribePartitions.Reply>> nodes) {
-        return calls.ask(broker.id(), new NodeCall.Describe(), PATIENCE_MS).onSuccess(answer -> {
+        return calls.ask(broker.id(), new NodeCall.Describe(), TIMEOUT_MS).onSuccess(answer -> {
             if (answer instanceof NodeCall.Described it) {
                 nodes.put(broker.id(), List.of(new DescribePartitions.Reply(it.directories(), it.partitions())));
             }
@@ -151,7 +152,7 @@ public final class ClusterLogs implements LogShards {
         asked.add(bus.askShare(new ShareCall.ListLocks(shareGroup)).map(ShareCall.Locks::locks));
         metadata.image().brokers().values().stream()
                 .filter(broker -> broker.id() != nodeId && !broker.fenced())
-                .forEach(broker -> asked.add(calls.ask(broker.id(), new NodeCall.ListLocks(shareGroup), PATIENCE_MS)
+                .forEach(broker -> asked.add(calls.ask(broker.id(), new NodeCall.ListLocks(shareGroup), TIMEOUT_MS)
                         .map(answer -> answer instanceof NodeCall.Locks it ? it.locks() : List.of())));
         return Future.join(asked)
                 .transform(any -> Future.succeededFuture(asked.stream()
@@ -233,7 +234,7 @@ public final class ClusterLogs implements LogShards {
         ContextInternal asker = vertx.getOrCreateContext();
         Waiting asked = new Waiting(leader, partition, asker.promise());
         waiting.add(asked);
-        calls.ask(leader, call, waitMs + PATIENCE_MS)
+        calls.ask(leader, call, waitMs + TIMEOUT_MS)
                 .onSuccess(asked.answer::tryComplete)
                 .onFailure(asked.answer::tryFail);
         abandonIfMoved(asked, metadata.image()); // the leader may have changed before the request was listed

@@ -33,7 +33,7 @@ public interface Access {
     }
 
     /** Whether clients must authenticate. */
-    default boolean asksWho() {
+    default boolean requiresLogin() {
         return false;
     }
 
@@ -41,7 +41,7 @@ public interface Access {
      * Signs bytes with a key derived from the user's stored credential, so the signature becomes invalid when the
      * password changes. Returns empty if the user has no credential that all nodes know.
      */
-    default Optional<byte[]> seal(String user, byte[] text) {
+    default Optional<byte[]> sign(String user, byte[] text) {
         return Optional.empty();
     }
 
@@ -68,10 +68,10 @@ public interface Access {
     }
 
     /** Writes an event to the audit topic, if auditing is on. */
-    default void tell(AccessEvent event) {}
+    default void audit(AccessEvent event) {}
 
     /** Checks a user's password. This takes milliseconds of CPU, so it runs on another thread. */
-    default Future<Boolean> knows(String user, String password) {
+    default Future<Boolean> verifyPassword(String user, String password) {
         return Future.succeededFuture(false);
     }
 }

@@ -134,7 +134,7 @@ public record Token(
             fields.put("data", new JsonObject(data));
         }
         String said = text(fields.toBuffer().getBytes());
-        return access.seal(maker, said.getBytes(US_ASCII)).map(seal -> said + "." + text(seal));
+        return access.sign(maker, said.getBytes(US_ASCII)).map(seal -> said + "." + text(seal));
     }
 
     /**
@@ -150,7 +150,7 @@ public record Token(
             String said = sealed.substring(0, dot);
             Token token = read(new JsonObject(new String(bytes(said), UTF_8)));
             byte[] seal = bytes(sealed.substring(dot + 1));
-            return access.seal(token.maker, said.getBytes(US_ASCII))
+            return access.sign(token.maker, said.getBytes(US_ASCII))
                     .filter(right -> MessageDigest.isEqual(right, seal))
                     .map(right -> token);
         } catch (DecodeException | ClassCastException | NullPointerException | IllegalArgumentException garbled) {

@@ -86,7 +86,7 @@ public record Visitor(
         KeyScope keys = keys(topic);
         Filter narrowed = keys == null ? filter : filter.within(keys);
         if (narrowed == null) {
-            access.tell(AccessEvent.refusal(this, AclOperation.READ.name(), ResourceType.TOPIC.name(), topic));
+            access.audit(AccessEvent.refusal(this, AclOperation.READ.name(), ResourceType.TOPIC.name(), topic));
         }
         return narrowed;
     }
@@ -95,7 +95,7 @@ public record Visitor(
     public @Nullable String refusalToWrite(NewRecord record, String topic) {
         if (token.isPresent()
                 && record.headers().stream().anyMatch(it -> it.name().equalsIgnoreCase(SENDER_HEADER))) {
-            access.tell(AccessEvent.refusal(this, AclOperation.WRITE.name(), ResourceType.TOPIC.name(), topic));
+            access.audit(AccessEvent.refusal(this, AclOperation.WRITE.name(), ResourceType.TOPIC.name(), topic));
             return "the broker sets the header " + SENDER_HEADER + "; remove it";
         }
         return refusalToWrite(record.key(), topic);
@@ -122,7 +122,7 @@ public record Visitor(
         if (token.filter(it -> it.excludesKey(key, topic)).isEmpty()) {
             return null;
         }
-        access.tell(AccessEvent.refusal(this, AclOperation.WRITE.name(), ResourceType.TOPIC.name(), topic));
+        access.audit(AccessEvent.refusal(this, AclOperation.WRITE.name(), ResourceType.TOPIC.name(), topic));
         return key == null
                 ? "the token opens some keys only, and the record has none"
                 : "the token does not open the key of this record";
@@ -159,7 +159,7 @@ public record Visitor(
     public boolean may(AclOperation operation, ResourceType type, String name) {
         boolean may = has(operation, type, name);
         if (!may) {
-            access.tell(AccessEvent.refusal(this, operation.name(), type.name(), name));
+            access.audit(AccessEvent.refusal(this, operation.name(), type.name(), name));
         }
         return may;
     }

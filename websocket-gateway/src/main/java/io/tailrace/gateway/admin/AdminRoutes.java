@@ -30,7 +30,7 @@ public final class AdminRoutes {
     private final LagSampler sampler;
 
     /** The services that the routes need from the node. */
-    public record Ports(
+    public record Dependencies(
             int nodeId,
             KafkaApis apis,
             MetadataView metadata,
@@ -42,34 +42,34 @@ public final class AdminRoutes {
             WorkerExecutor workers,
             Audience audience) {}
 
-    public AdminRoutes(Ports ports) {
-        KafkaApis apis = ports.apis();
-        PartitionStats stats = new PartitionStats(ports.logs(), ports.metadata(), ports.nodeHistory());
+    public AdminRoutes(Dependencies deps) {
+        KafkaApis apis = deps.apis();
+        PartitionStats stats = new PartitionStats(deps.logs(), deps.metadata(), deps.nodeHistory());
         ClusterPages cluster =
-                new ClusterPages(ports.nodeId(), ports.metadata(), stats, ports.nodeHistory(), ports.traffic());
-        TopicPages topics = new TopicPages(ports.metadata(), stats, new Retention(apis));
+                new ClusterPages(deps.nodeId(), deps.metadata(), stats, deps.nodeHistory(), deps.traffic());
+        TopicPages topics = new TopicPages(deps.metadata(), stats, new Retention(apis));
         TopicOperations topicOperations = new TopicOperations(apis, topics);
         ConfigPages topicConfigs = new ConfigPages(apis, ConfigResource.Type.TOPIC);
         ConfigPages nodeConfigs = new ConfigPages(apis, ConfigResource.Type.BROKER);
         ConfigPages groupConfigs = new ConfigPages(apis, ConfigResource.Type.GROUP);
         GroupOffsets offsets = new GroupOffsets(apis, stats);
-        GroupLag lag = new GroupLag(ports.metadata(), new RecordTimes(ports.logs(), ports.workers()));
-        SharePages shares = new SharePages(ports.metadata(), apis, ports.logs(), new LagReport(ports.lagHistory()));
-        GroupPages groups = new GroupPages(ports.metadata(), apis, offsets, lag, ports.lagHistory(), shares);
+        GroupLag lag = new GroupLag(deps.metadata(), new RecordTimes(deps.logs(), deps.workers()));
+        SharePages shares = new SharePages(deps.metadata(), apis, deps.logs(), new LagReport(deps.lagHistory()));
+        GroupPages groups = new GroupPages(deps.metadata(), apis, offsets, lag, deps.lagHistory(), shares);
         GroupOperations groupOperations = new GroupOperations(apis, topics, offsets, new ResetTargets(apis), shares);
         TopicConsumers consumers = new TopicConsumers(apis, topics, groups, offsets, lag);
         PartitionMoves moves = new PartitionMoves(apis);
-        NodeRemoval removal = new NodeRemoval(ports.nodeId(), apis, ports.metadata());
+        NodeRemoval removal = new NodeRemoval(deps.nodeId(), apis, deps.metadata());
         AccessRules rules = new AccessRules(apis);
-        ScramUsers users = new ScramUsers(apis, ports.workers());
+        ScramUsers users = new ScramUsers(apis, deps.workers());
         ClientQuotas quotas = new ClientQuotas(apis);
-        sampler = new LagSampler(ports.node(), apis, stats, offsets, shares, lag, ports.lagHistory());
+        sampler = new LagSampler(deps.node(), apis, stats, offsets, shares, lag, deps.lagHistory());
 
         add("GET", "cluster", cluster::cluster);
         add("GET", "traffic", cluster::traffic);
-        add("GET", "pages", new AudiencePage(ports.audience(), ports.metadata())::describe);
-        add("GET", "backup", new BackupPage(ports.nodeId(), apis)::status);
-        add("GET", "tiering", new TieringPage(ports.nodeId(), ports.metadata(), apis)::status);
+        add("GET", "pages", new AudiencePage(deps.audience(), deps.metadata())::describe);
+        add("GET", "backup", new BackupPage(deps.nodeId(), apis)::status);
+        add("GET", "tiering", new TieringPage(deps.nodeId(), deps.metadata(), apis)::status);
         add("GET", "visitor", UserPermissions::visitor);
         add("GET", "brokers/{id}/configs", nodeConfigs::describe);
         add("PATCH", "brokers/{id}/configs", nodeConfigs::alter);

@@ -26,8 +26,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The admin routes that change groups. Like Kafka's tool, they commit offsets from outside the group, which fails while
- * the group has members.
+ * The admin routes that change groups. Like Kafka's tool, a reset commits offsets from outside the group, which
+ * fails while the group has members.
  */
 final class GroupOperations {
 

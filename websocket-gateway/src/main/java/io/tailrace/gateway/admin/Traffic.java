@@ -13,7 +13,7 @@ public final class Traffic {
 
     public static final long INTERVAL_MS = 2_000;
 
-    private static final int MOST = 900;
+    private static final int MAX_SAMPLES = 900;
 
     private final Supplier<Totals> totals;
     private final Supplier<Optional<Overload>> overload;
@@ -56,7 +56,7 @@ public final class Traffic {
                 (now.bytesOut() - last.bytesOut()) / seconds,
                 (now.requests() - last.requests()) / seconds,
                 now.connections()));
-        if (points.size() > MOST) {
+        if (points.size() > MAX_SAMPLES) {
             points.removeFirst();
         }
         last = now;

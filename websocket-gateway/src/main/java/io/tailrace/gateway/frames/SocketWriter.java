@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the frames of one WebSocket (RFC 6455, section 5.2). It bypasses Vert.x, which would need a promise, a frame
- * object and a flush per frame. {@link Departures} combines the frames that one task of the event loop produces into
+ * object and a flush per frame. {@link SocketFlusher} combines the frames that one task of the event loop produces into
  * one write. All frames except the closing one take this path, so they keep their order.
  *
  * <p>A server does not mask frames, so records are copied unchanged from shared bytes. A message larger than the
@@ -78,13 +78,13 @@ public final class SocketWriter {
     private static final byte[][] PACKED_BINARY_HEADS = packed(BINARY_HEADS);
 
     private final FrameSocket socket;
-    private final Departures departures;
+    private final SocketFlusher flusher;
     private final boolean binary;
     private final ChannelHandlerContext channel;
     private final @Nullable FileDescriptor direct;
     private final Runnable onDrained;
 
-    /** Whether this socket has output that waits in {@link Departures} to be sent. */
+    /** Whether this socket has output that waits in {@link SocketFlusher} to be sent. */
     private boolean departs;
 
     private int ticket;
@@ -158,16 +158,16 @@ public final class SocketWriter {
     }
 
     /**
-     * @param departures batches the writes of all sockets on this event loop
+     * @param flusher batches the writes of all sockets on this event loop
      * @param binary whether frames that have a binary form, such as records, use it
      * @param onDrained runs when a full socket accepts bytes again
      */
-    public SocketWriter(FrameSocket socket, Departures departures, boolean binary, Runnable onDrained) {
+    public SocketWriter(FrameSocket socket, SocketFlusher flusher, boolean binary, Runnable onDrained) {
         this.socket = socket;
-        this.departures = departures;
+        this.flusher = flusher;
         this.binary = binary;
         this.channel = socket.channel();
-        this.direct = Departures.directTo(channel);
+        this.direct = SocketFlusher.directTo(channel);
         this.onDrained = onDrained;
         channel.channel().config().setWriteBufferWaterMark(QUEUE);
     }
@@ -270,7 +270,7 @@ public final class SocketWriter {
     /** Queues a small message for the socket's next combined write, without copying its shared body. */
     private void gather(Message message, int length) {
         Departure mine = departure();
-        if (mine.bytes + MAX_HEADER_BYTES + length > Departures.ROOM) {
+        if (mine.bytes + MAX_HEADER_BYTES + length > SocketFlusher.ROOM) {
             leave(mine);
         }
         mine.add(message, length);
@@ -278,10 +278,10 @@ public final class SocketWriter {
 
     private Departure departure() {
         if (departs) {
-            return departures.at(ticket);
+            return flusher.at(ticket);
         }
         Departure mine = new Departure(this);
-        ticket = departures.add(mine);
+        ticket = flusher.add(mine);
         departs = true;
         return mine;
     }
@@ -307,21 +307,21 @@ public final class SocketWriter {
 
     private void leave() {
         if (departs) {
-            leave(departures.at(ticket));
+            leave(flusher.at(ticket));
         }
     }
 
     private void leave(Departure mine) {
         Message next = mine.takeAll();
         if (next != null && !socket.isClosed()) {
-            ByteBuf room = departures.room();
+            ByteBuf room = flusher.room();
             for (; next != null; next = next.next) {
                 ByteBuf body = next.body;
                 header(room, FINAL | next.kind, next.length())
                         .writeBytes(next.head)
                         .writeBytes(body, body.readerIndex(), body.readableBytes());
             }
-            departures.send(channel, direct);
+            flusher.send(channel, direct);
         }
     }
 

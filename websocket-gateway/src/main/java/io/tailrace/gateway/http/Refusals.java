@@ -24,15 +24,15 @@ public final class Refusals {
     private Refusals() {}
 
     public static void mount(Router router) {
-        router.errorHandler(400, ctx -> tell(ctx, ErrorCode.BAD_FRAME, "the address or the request is malformed"))
+        router.errorHandler(400, ctx -> respond(ctx, ErrorCode.BAD_FRAME, "the address or the request is malformed"))
                 .errorHandler(404, ctx -> say(ctx, 404, "not-found", "there is nothing at this address"))
                 .errorHandler(405, ctx -> {
                     String methods = methods(router, ctx.normalizedPath());
                     ctx.response().putHeader("allow", methods);
                     say(ctx, 405, "method-not-allowed", "here: " + methods);
                 })
-                .errorHandler(413, ctx -> tell(ctx, ErrorCode.TOO_LARGE, "the body is too long"))
-                .errorHandler(504, ctx -> tell(ctx, ErrorCode.TIMED_OUT, "the cluster did not answer in time"))
+                .errorHandler(413, ctx -> respond(ctx, ErrorCode.TOO_LARGE, "the body is too long"))
+                .errorHandler(504, ctx -> respond(ctx, ErrorCode.TIMED_OUT, "the cluster did not answer in time"))
                 .errorHandler(500, Refusals::failed);
     }
 
@@ -54,7 +54,7 @@ public final class Refusals {
     private static void failed(RoutingContext ctx) {
         Throwable failure = ctx.failure();
         if (failure instanceof BadFrameException bad) {
-            tell(ctx, bad.code(), bad.text());
+            respond(ctx, bad.code(), bad.text());
         } else if (failure instanceof AdminException refused) {
             Answers.json(
                     ctx.response(),
@@ -62,14 +62,14 @@ public final class Refusals {
                     Answers.error(refused.code(), refused.retriable(), String.valueOf(refused.getMessage())));
         } else if (failure instanceof NoRoomException) {
             ctx.response().putHeader("retry-after", "1");
-            tell(ctx, ErrorCode.UNAVAILABLE, "other requests take the memory for responses; try again in a moment");
+            respond(ctx, ErrorCode.UNAVAILABLE, "other requests take the memory for responses; try again in a moment");
         } else {
             LOG.error("a request failed; path={}", ctx.request().path(), failure);
-            tell(ctx, ErrorCode.INTERNAL, "see the log of the server");
+            respond(ctx, ErrorCode.INTERNAL, "see the log of the server");
         }
     }
 
-    private static void tell(RoutingContext ctx, ErrorCode code, String text) {
+    private static void respond(RoutingContext ctx, ErrorCode code, String text) {
         Answers.error(ctx.response(), code, text);
     }
 

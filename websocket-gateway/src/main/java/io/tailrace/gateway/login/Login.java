@@ -13,14 +13,15 @@ import java.util.Optional;
  *
  * @param elsewhere the login at an identity provider; empty if browsers prompt for a name and password
  */
-public record Login(Reception reception, Optional<LoginResource> elsewhere) implements AuthenticationHandler {
+public record Login(HttpAuthenticator authenticator, Optional<LoginResource> elsewhere)
+        implements AuthenticationHandler {
 
     private static final String VISITOR = "tailrace.visitor";
 
     @Override
     public void handle(RoutingContext ctx) {
         HttpServerRequest request = ctx.request();
-        Future<Visitor> visitor = reception.visitor(request);
+        Future<Visitor> visitor = authenticator.visitor(request);
         if (visitor.succeeded()) {
             enter(ctx, visitor.result());
             return;
@@ -34,7 +35,7 @@ public record Login(Reception reception, Optional<LoginResource> elsewhere) impl
                     if (elsewhere.isPresent() && elsewhere.get().sendAway(ctx)) {
                         request.resume();
                     } else {
-                        reception.refuse(request, why);
+                        authenticator.refuse(request, why);
                     }
                 });
     }

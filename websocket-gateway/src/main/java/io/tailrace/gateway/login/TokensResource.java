@@ -76,7 +76,7 @@ public record TokensResource(Access access, Revocations revocations) {
             throw BadFrameException.of(
                     "the topics and keys are too long for a token; end them with * to stand for many");
         } else {
-            access.tell(AccessEvent.tokenMade(maker, made));
+            access.audit(AccessEvent.tokenMade(maker, made));
             Answers.json(ctx.response(), 200, JsonObject.of("token", token.get(), "expires", untilMs));
         }
     }
@@ -88,7 +88,7 @@ public record TokensResource(Access access, Revocations revocations) {
             refuseWithoutPassword(ctx, own);
             return;
         }
-        access.tell(AccessEvent.ofTokens(maker, "CREATE_TOKENS", "signing key"));
+        access.audit(AccessEvent.ofTokens(maker, "CREATE_TOKENS", "signing key"));
         Answers.json(ctx.response(), 200, JsonObject.of("issuer", own, "algorithm", "HS256", "key", key.get()));
     }
 
@@ -116,7 +116,7 @@ public record TokensResource(Access access, Revocations revocations) {
         revocations
                 .revoke(own, name)
                 .onSuccess(durable -> {
-                    access.tell(AccessEvent.ofTokens(maker, "REVOKE_TOKENS", "name=" + name));
+                    access.audit(AccessEvent.ofTokens(maker, "REVOKE_TOKENS", "name=" + name));
                     Answers.json(ctx.response(), 200, JsonObject.of("revoked", name));
                 })
                 .onFailure(why -> Answers.error(

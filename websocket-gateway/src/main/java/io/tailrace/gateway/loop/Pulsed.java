@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.loop;
 
-/** A connection that {@link Pulse} checks periodically and notifies when the server stops. */
+/** A connection that {@link PingTimer} checks periodically and notifies when the server stops. */
 public interface Pulsed {
 
     /** Sends a keep-alive, or closes a dead connection. */
-    void pulse(long nowMs);
+    void pingTimer(long nowMs);
 
     /**
      * Asks the client to reconnect, and closes the connection.

@@ -35,7 +35,12 @@ public final class SubscriptionStart {
 
     /** Opens a subscription. If it asks for the last N records, these are searched first. */
     public static void open(
-            Shared shared, TopicImage topic, List<Integer> partitions, View view, From from, SubscriptionHost host) {
+            LoopDependencies shared,
+            TopicImage topic,
+            List<Integer> partitions,
+            View view,
+            From from,
+            SubscriptionHost host) {
         if (!(from instanceof From.Last last)) {
             host.open(from.starts(topic.id(), partitions));
             return;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The services that all connections of one event loop share. Start reading at {@link io.tailrace.gateway.loop.Shared}. */
+/** The services that all connections of one event loop share. Start reading at {@link io.tailrace.gateway.loop.LoopDependencies}. */
 @NullMarked
 package io.tailrace.gateway.loop;
 

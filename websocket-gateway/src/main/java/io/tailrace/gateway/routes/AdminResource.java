@@ -7,7 +7,7 @@ import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.http.Body;
 import io.tailrace.gateway.http.LargeAnswer;
 import io.tailrace.gateway.login.Login;
-import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
@@ -20,7 +20,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** Serves {@link AdminRoutes} at {@code /v1/admin/...}: parses request bodies, and writes responses and errors. */
-record AdminResource(Shared shared, AdminRoutes routes) {
+record AdminResource(LoopDependencies shared, AdminRoutes routes) {
 
     /** The maximum size of a request body, which is enough for a topic with a thousand settings. */
     private static final int MAX_BODY_BYTES = 256 * 1024;

@@ -3,8 +3,8 @@ package io.tailrace.gateway.routes;
 
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.Pulsed;
-import io.tailrace.gateway.loop.Shared;
 import io.tailrace.gateway.loop.SubscriptionStart;
 import io.tailrace.gateway.presence.Member;
 import io.tailrace.gateway.search.Older;
@@ -61,7 +61,7 @@ final class EventStream implements Outlet, Pulsed {
 
     private final HttpServerResponse response;
     private final Visitor visitor;
-    private final Shared shared;
+    private final LoopDependencies shared;
     private final TopicImage topic;
     private final View view;
     private final Uuid topicId;
@@ -95,7 +95,7 @@ final class EventStream implements Outlet, Pulsed {
     EventStream(
             HttpServerResponse response,
             Visitor visitor,
-            Shared shared,
+            LoopDependencies shared,
             TopicImage topic,
             View view,
             Pace pace,
@@ -126,7 +126,7 @@ final class EventStream implements Outlet, Pulsed {
                 .putHeader("cache-control", "no-store")
                 .putHeader("x-accel-buffering", "no")
                 .setChunked(true);
-        shared.pulse().add(this);
+        shared.pingTimer().add(this);
         shared.loop().metrics().streams(1);
         shared.loop().users().audience().connections(1);
         member.ifPresent(shared.presence()::enter);
@@ -149,7 +149,7 @@ final class EventStream implements Outlet, Pulsed {
         }
         isClosed = true;
         unwritten.clear();
-        shared.pulse().remove(this);
+        shared.pingTimer().remove(this);
         shared.loop().metrics().streams(-1);
         shared.loop().users().audience().connections(-1);
         member.ifPresent(it -> shared.presence().leave(it.id(), false));
@@ -226,7 +226,7 @@ final class EventStream implements Outlet, Pulsed {
     }
 
     @Override
-    public void pulse(long nowMs) {
+    public void pingTimer(long nowMs) {
         if (visitor.isOver(nowMs)) {
             drain(0); // The token has expired. End the stream; the client gets the error when it reconnects.
         } else if (!isFull()) {
@@ -239,7 +239,7 @@ final class EventStream implements Outlet, Pulsed {
 
     @Override
     public void recheck() {
-        if (shared.reception().isRevoked(visitor)) {
+        if (shared.authenticator().isRevoked(visitor)) {
             drain(0); // End the stream; the client gets the error when it reconnects with the revoked token.
         }
     }

@@ -4,7 +4,7 @@ package io.tailrace.gateway.routes;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.http.NotReadyException;
-import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.LoopDependencies;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.Router;
@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * accept records still serves consumers, so it is ready and reports the problem. {@code /readyz?replicas=in-sync}: its replicas have also
  * caught up, so the next node can be stopped.
  */
-record HealthResource(Shared shared, Supplier<Future<List<String>>> troubles) {
+record HealthResource(LoopDependencies shared, Supplier<Future<List<String>>> troubles) {
 
     private static final Logger LOG = LoggerFactory.getLogger(HealthResource.class);
 

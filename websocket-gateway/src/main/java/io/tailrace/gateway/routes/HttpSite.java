@@ -9,7 +9,7 @@ import io.tailrace.gateway.http.Refusals;
 import io.tailrace.gateway.login.Login;
 import io.tailrace.gateway.login.LoginResource;
 import io.tailrace.gateway.login.TokensResource;
-import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.websocket.Handshakes;
 import io.tailrace.gateway.websocket.SubProtocol;
 import io.vertx.core.Vertx;
@@ -54,7 +54,7 @@ public final class HttpSite {
 
     private HttpSite() {}
 
-    public static Router router(Vertx vertx, Shared shared, Rules rules, Served served) {
+    public static Router router(Vertx vertx, LoopDependencies shared, Rules rules, Served served) {
         Router router = Router.router(vertx);
         Refusals.mount(router);
         router.route().handler(HttpSite::setUp);
@@ -69,7 +69,7 @@ public final class HttpSite {
         Optional<LoginResource> login =
                 rules.access().loginService().map(service -> new LoginResource(rules.access(), service));
         login.ifPresent(it -> it.mount(router));
-        router.route().handler(new Login(shared.reception(), login));
+        router.route().handler(new Login(shared.authenticator(), login));
         new TopicsResource(shared).mount(router);
         new RecordsResource(shared).mount(router, rules.developmentTopic());
         new SearchResource(shared).mount(router);

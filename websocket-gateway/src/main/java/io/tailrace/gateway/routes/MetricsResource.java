@@ -4,7 +4,7 @@ package io.tailrace.gateway.routes;
 import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.http.LargeAnswer;
 import io.tailrace.gateway.login.Login;
-import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.LoopDependencies;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.ext.web.Router;
@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.acl.AclOperation;
 
 /** Serves {@code /metrics} in Prometheus' format. It contains group and topic names, so it needs permission to describe the cluster. */
-record MetricsResource(Shared shared, Supplier<Future<String>> scrape) {
+record MetricsResource(LoopDependencies shared, Supplier<Future<String>> scrape) {
 
     static final String PATH = "/metrics";
 

@@ -4,7 +4,7 @@ package io.tailrace.gateway.routes;
 import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.http.LargeAnswer;
 import io.tailrace.gateway.login.Login;
-import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.presence.MemberList;
 import io.tailrace.gateway.presence.Room;
 import io.tailrace.gateway.websocket.SocketPresence;
@@ -21,7 +21,7 @@ import java.nio.charset.StandardCharsets;
  * {@code GET /v1/topics/:topic/presence}: lists the subscribers of a topic that have announced their presence, on all
  * nodes. The query parameter {@code key} limits the list to the subscribers of one record key.
  */
-record PresenceResource(Shared shared) {
+record PresenceResource(LoopDependencies shared) {
 
     /**
      * The heap memory to reserve for one response. It is enough for the longest member list, even if every member has

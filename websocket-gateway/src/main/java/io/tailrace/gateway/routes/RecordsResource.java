@@ -11,9 +11,9 @@ import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.http.Body;
 import io.tailrace.gateway.http.HttpMemory;
 import io.tailrace.gateway.log.Publisher;
+import io.tailrace.gateway.login.HttpAuthenticator;
 import io.tailrace.gateway.login.Login;
-import io.tailrace.gateway.login.Reception;
-import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.TopicFinder;
 import io.tailrace.gateway.presence.Member;
 import io.tailrace.gateway.session.ErrorCode;
@@ -69,11 +69,11 @@ final class RecordsResource {
             "limit",
             "preview",
             "decode",
-            Reception.TOKEN);
+            HttpAuthenticator.TOKEN);
 
-    private final Shared shared;
+    private final LoopDependencies shared;
 
-    RecordsResource(Shared shared) {
+    RecordsResource(LoopDependencies shared) {
         this.shared = shared;
     }
 
@@ -109,7 +109,7 @@ final class RecordsResource {
             Answers.error(response, found.error(), found.text(name));
             return;
         }
-        if (shared.pulse().isFull()) {
+        if (shared.pingTimer().isFull()) {
             Answers.error(response, ErrorCode.UNAVAILABLE, "too many connections");
             return;
         }

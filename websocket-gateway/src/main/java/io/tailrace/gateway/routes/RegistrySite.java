@@ -5,8 +5,8 @@ import io.tailrace.gateway.http.Body;
 import io.tailrace.gateway.http.HttpMemory;
 import io.tailrace.gateway.http.LargeAnswer;
 import io.tailrace.gateway.http.OriginPolicy;
+import io.tailrace.gateway.login.HttpAuthenticator;
 import io.tailrace.gateway.login.Login;
-import io.tailrace.gateway.login.Reception;
 import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.protocol.NoRoomException;
@@ -57,14 +57,14 @@ public final class RegistrySite {
     private static final int MAX_BODY_BYTES = 2 << 20;
 
     private final Vertx vertx;
-    private final Reception reception;
+    private final HttpAuthenticator authenticator;
     private final HttpSite.Rules rules;
     private final SchemaRegistry registry;
     private @Nullable Router router;
 
-    public RegistrySite(Vertx vertx, Reception reception, HttpSite.Rules rules, SchemaRegistry registry) {
+    public RegistrySite(Vertx vertx, HttpAuthenticator authenticator, HttpSite.Rules rules, SchemaRegistry registry) {
         this.vertx = vertx;
-        this.reception = reception;
+        this.authenticator = authenticator;
         this.rules = rules;
         this.registry = registry;
     }
@@ -133,12 +133,12 @@ public final class RegistrySite {
     private void logIn(RoutingContext ctx) {
         HttpServerRequest request = ctx.request();
         request.pause();
-        reception.visitor(request).onComplete(visitor -> {
+        authenticator.visitor(request).onComplete(visitor -> {
             request.resume();
             if (visitor.succeeded()) {
                 Login.enter(ctx, visitor.result());
             } else {
-                ctx.response().putHeader("www-authenticate", reception.challenge(request));
+                ctx.response().putHeader("www-authenticate", authenticator.challenge(request));
                 ctx.fail(RegistryError.NOT_LOGGED_IN.because(
                         String.valueOf(visitor.cause().getMessage())));
             }

@@ -12,7 +12,7 @@ import io.tailrace.gateway.http.Body;
 import io.tailrace.gateway.http.LargeAnswer;
 import io.tailrace.gateway.log.LogSearch;
 import io.tailrace.gateway.login.Login;
-import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.TopicFinder;
 import io.tailrace.gateway.search.Match;
 import io.tailrace.gateway.search.Range;
@@ -45,7 +45,7 @@ import org.apache.kafka.common.acl.AclOperation;
  * limited in time and size. It reports how many offsets are left to search, and the client can continue by sending the
  * response's field {@code rest} in its next request.
  */
-record SearchResource(Shared shared) {
+record SearchResource(LoopDependencies shared) {
 
     /**
      * The time limit of the search behind a request that lists records. It is reached only if few records match the

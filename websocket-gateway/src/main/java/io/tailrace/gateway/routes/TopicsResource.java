@@ -7,7 +7,7 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.http.LargeAnswer;
 import io.tailrace.gateway.login.Login;
-import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.LoopDependencies;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
@@ -16,7 +16,7 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 
 /** {@code /v1/topics}: lists the topics that the client may describe. */
-record TopicsResource(Shared shared) {
+record TopicsResource(LoopDependencies shared) {
 
     void mount(Router router) {
         Answers.get(router, "/v1/topics").handler(this::get);

@@ -8,7 +8,7 @@ import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.http.LargeAnswer;
 import io.tailrace.gateway.login.Login;
 import io.tailrace.gateway.loop.History;
-import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.TopicFinder;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Filter;
@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.acl.AclOperation;
 
 /** {@code GET /v1/topics/:topic/value?key=…}: the newest record of a key. */
-record ValueResource(Shared shared) {
+record ValueResource(LoopDependencies shared) {
 
     void mount(Router router) {
         Answers.get(router, "/v1/topics/:topic/value").handler(ctx -> get(ctx, ctx.pathParam("topic")));

@@ -5,12 +5,12 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.KafkaSockets;
 import io.tailrace.gateway.access.Access;
 import io.tailrace.gateway.decoding.RegistryLag;
-import io.tailrace.gateway.frames.Departures;
+import io.tailrace.gateway.frames.SocketFlusher;
 import io.tailrace.gateway.http.OriginPolicy;
-import io.tailrace.gateway.login.Reception;
+import io.tailrace.gateway.login.HttpAuthenticator;
 import io.tailrace.gateway.loop.History;
-import io.tailrace.gateway.loop.Pulse;
-import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.LoopDependencies;
+import io.tailrace.gateway.loop.PingTimer;
 import io.tailrace.gateway.loop.TopicFinder;
 import io.tailrace.gateway.presence.Presence;
 import io.tailrace.gateway.routes.HttpSite;
@@ -57,7 +57,7 @@ public final class Listener {
     private final KafkaSockets.Loop kafka;
     private final Admission admission;
     private final Limits limits = Limits.defaults();
-    private final Pulse pulse;
+    private final PingTimer pingTimer;
 
     /**
      * The listener's settings.
@@ -88,28 +88,28 @@ public final class Listener {
         });
         this.kafka = served.kafka();
         this.admission = new Admission(rules.handshakes(), System.nanoTime());
-        this.pulse = new Pulse(vertx, MAX_CONNECTIONS, limits.pingMs());
+        this.pingTimer = new PingTimer(vertx, MAX_CONNECTIONS, limits.pingMs());
         ContextInternal context = ((ContextInternal) vertx.getOrCreateContext()).unwrap();
-        Shared shared = new Shared(
+        LoopDependencies shared = new LoopDependencies(
                 rules.nodeId(),
                 context,
                 served.loop(),
                 new TopicFinder(metadata),
                 limits,
-                pulse,
-                new Departures(context.nettyEventLoop()),
+                pingTimer,
+                new SocketFlusher(context.nettyEventLoop()),
                 served.sessions(),
-                new Reception(rules.access(), served.loop().users()),
+                new HttpAuthenticator(rules.access(), served.loop().users()),
                 Presence.of(vertx, rules.nodeId(), metadata),
                 new RegistryLag(served.registry()),
                 new History(context, served.loop()),
                 rules.compresses() ? new Inflate() : null);
-        served.loop().users().revocations().onChange(() -> context.runOnContext(here -> pulse.recheck()));
+        served.loop().users().revocations().onChange(() -> context.runOnContext(here -> pingTimer.recheck()));
         HttpSite.Rules whom = new HttpSite.Rules(
                 rules.access(), new OriginPolicy(host, rules.allowedOrigins()), rules.developmentTopic());
         Handshakes handshakes = new Handshakes(vertx, shared, admission, whom.origins(), served.kafka());
         Router router = HttpSite.router(vertx, shared, whom, served);
-        RegistrySite registry = new RegistrySite(vertx, shared.reception(), whom, served.registry());
+        RegistrySite registry = new RegistrySite(vertx, shared.authenticator(), whom, served.registry());
         this.registryServers = () -> vertx.createHttpServer(options(rules.tls()))
                 .connectionHandler(served.newcomers())
                 .requestHandler(registry::handle);
@@ -187,7 +187,7 @@ public final class Listener {
 
     /** Asks all clients to reconnect, and closes the server. */
     public Future<Void> close() {
-        pulse.drain(Math.max(MIN_SPREAD_MS, admission.spreadMs(pulse.size())));
+        pingTimer.drain(Math.max(MIN_SPREAD_MS, admission.spreadMs(pingTimer.size())));
         HttpServer second = registryServer;
         return kafka.drain()
                 .eventually(server::close)

@@ -8,8 +8,8 @@ import io.tailrace.gateway.frames.FrameSocket;
 import io.tailrace.gateway.frames.SetupQueue;
 import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.http.OriginPolicy;
-import io.tailrace.gateway.login.Reception;
-import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.login.HttpAuthenticator;
+import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.session.Admission;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.wire.DeflateOffer;
@@ -64,20 +64,21 @@ public final class Handshakes {
     private static final short FORBIDDEN_ORIGIN = 4403;
 
     private final Vertx vertx;
-    private final Shared shared;
+    private final LoopDependencies shared;
     private final Admission admission;
     private final OriginPolicy origins;
-    private final Reception reception;
+    private final HttpAuthenticator authenticator;
     private final KafkaSockets.Loop kafka;
     private final OtherNodes nodes;
     private final SetupQueue queue = new SetupQueue(this::afterPoll);
 
-    public Handshakes(Vertx vertx, Shared shared, Admission admission, OriginPolicy origins, KafkaSockets.Loop kafka) {
+    public Handshakes(
+            Vertx vertx, LoopDependencies shared, Admission admission, OriginPolicy origins, KafkaSockets.Loop kafka) {
         this.vertx = vertx;
         this.shared = shared;
         this.admission = admission;
         this.origins = origins;
-        this.reception = shared.reception();
+        this.authenticator = shared.authenticator();
         this.kafka = kafka;
         this.nodes = new OtherNodes(shared.nodeId(), shared.topics().metadata());
     }
@@ -122,17 +123,17 @@ public final class Handshakes {
      * administer the cluster, so the node must require a login, or the page's origin must be allowed to administer.
      */
     private Optional<String> refusalToKafka(HttpServerRequest request) {
-        if (reception.isLimitedToKeys(request)) {
+        if (authenticator.isLimitedToKeys(request)) {
             return Optional.of("the token opens some keys only, and Kafka's protocol has records of all keys");
         }
-        return reception.asksWho()
+        return authenticator.requiresLogin()
                 ? Optional.empty()
                 : origins.refusalToAdminister(request)
                         .map(text -> "Kafka's protocol can administer the cluster: " + text);
     }
 
     private void admit(HttpServerRequest request, SubProtocol spoken) {
-        if (shared.pulse().isFull()) {
+        if (shared.pingTimer().isFull()) {
             later(request, FULL_RETRY_S);
         } else if (queue.isFull()) {
             later(request, BUSY_RETRY_S);
@@ -168,18 +169,18 @@ public final class Handshakes {
     private void open(HttpServerRequest request, SubProtocol spoken) {
         if (spoken == SubProtocol.KAFKA) {
             // Kafka clients authenticate inside the protocol, as on any other listener.
-            open(request, spoken, reception.nobody(request), false);
+            open(request, spoken, authenticator.nobody(request), false);
             return;
         }
-        Future<Visitor> visitor = reception.visitor(request);
+        Future<Visitor> visitor = authenticator.visitor(request);
         if (!visitor.succeeded()) {
             request.pause();
         }
         visitor.onSuccess(known -> open(request, spoken, known, false)).onFailure(why -> {
-            if (reception.mayTellLater(request)) {
-                open(request, spoken, reception.nobody(request), true);
+            if (authenticator.mayTellLater(request)) {
+                open(request, spoken, authenticator.nobody(request), true);
             } else {
-                reception.refuse(request, why);
+                authenticator.refuse(request, why);
             }
         });
     }

@@ -4,7 +4,7 @@ package io.tailrace.gateway.websocket;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.log.Publisher;
-import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.PublishEffect;
 import io.tailrace.gateway.session.PublishEvent;
@@ -36,7 +36,7 @@ final class PublishHost implements PublishSession.Client {
     private static final short INIT_PRODUCER_ID_VERSION = 4;
 
     private final PublishSession session;
-    private final Shared shared;
+    private final LoopDependencies shared;
     private final Visitor visitor;
     private final PublishSession.Client client;
 
@@ -45,7 +45,7 @@ final class PublishHost implements PublishSession.Client {
      *
      * @param client sends frames on that connection; it may be called from any thread
      */
-    PublishHost(PublishSession session, Shared shared, Visitor visitor, PublishSession.Client client) {
+    PublishHost(PublishSession session, LoopDependencies shared, Visitor visitor, PublishSession.Client client) {
         this.session = session;
         this.shared = shared;
         this.visitor = visitor;

@@ -5,7 +5,7 @@ import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.frames.SocketWriter;
-import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.TopicFinder;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.Credit;
@@ -24,7 +24,7 @@ import org.apache.kafka.common.protocol.Errors;
 /** The share group subscriptions of one WebSocket, by subscription id. */
 final class ShareMembers {
 
-    private final Shared shared;
+    private final LoopDependencies shared;
     private final SocketWriter writer;
     private final Consumer<ServerFrame> answer;
     private final Map<Long, ShareSubscription> members = new HashMap<>(2);
@@ -34,7 +34,7 @@ final class ShareMembers {
      *
      * @param answer sends responses and errors, which are not subject to the client's credit
      */
-    ShareMembers(Shared shared, SocketWriter writer, Consumer<ServerFrame> answer) {
+    ShareMembers(LoopDependencies shared, SocketWriter writer, Consumer<ServerFrame> answer) {
         this.shared = shared;
         this.writer = writer;
         this.answer = answer;

@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.frames.SocketWriter;
-import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.TopicFinder;
 import io.tailrace.gateway.presence.Member;
 import io.tailrace.gateway.presence.MemberList;
@@ -44,7 +44,7 @@ public final class SocketPresence {
 
     public static final String FULL = "too many subscribers are present; subscribe without presence";
 
-    private final Shared shared;
+    private final LoopDependencies shared;
     private final SocketWriter writer;
     private final Consumer<ServerFrame> answer;
 
@@ -62,7 +62,7 @@ public final class SocketPresence {
      * @param session the client's session id, which keeps its member ids the same when it reconnects to any node; empty
      *     for none
      */
-    SocketPresence(Shared shared, SocketWriter writer, Consumer<ServerFrame> answer, String session) {
+    SocketPresence(LoopDependencies shared, SocketWriter writer, Consumer<ServerFrame> answer, String session) {
         this.secret = session.isEmpty() ? UUID.randomUUID().toString() : session;
         this.shared = shared;
         this.writer = writer;
@@ -187,7 +187,7 @@ public final class SocketPresence {
     public record Found(@Nullable Room room, ErrorCode error, String text) {}
 
     /** Returns the presence room of a topic or key, if the client may read its records. */
-    public static Found find(Shared shared, String name, @Nullable ByteBuffer key, Visitor visitor) {
+    public static Found find(LoopDependencies shared, String name, @Nullable ByteBuffer key, Visitor visitor) {
         TopicFinder.Found found = shared.topics().find(name, visitor, AclOperation.READ);
         TopicImage topic = found.topic();
         KeyScope keys = visitor.keys(name);

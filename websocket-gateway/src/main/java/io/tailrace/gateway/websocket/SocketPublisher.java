@@ -7,7 +7,7 @@ import io.tailrace.gateway.decoding.RecordEncoder;
 import io.tailrace.gateway.decoding.RecordEncoder.EncodingException;
 import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.log.Publisher;
-import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.TopicFinder;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.ErrorCode;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /** Checks and writes the records that one WebSocket publishes. */
 final class SocketPublisher {
 
-    private final Shared shared;
+    private final LoopDependencies shared;
     private final WebSocketSession socket;
     private final @Nullable PublishHost publishing;
     private final PublishWindow window;
@@ -34,7 +34,7 @@ final class SocketPublisher {
      *
      * @param publishing runs the client's publish session; null if the client's hello named no session
      */
-    SocketPublisher(Shared shared, WebSocketSession socket, @Nullable PublishHost publishing) {
+    SocketPublisher(LoopDependencies shared, WebSocketSession socket, @Nullable PublishHost publishing) {
         this.shared = shared;
         this.socket = socket;
         this.publishing = publishing;

@@ -5,7 +5,7 @@ import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.frames.SocketWriter;
-import io.tailrace.gateway.loop.Shared;
+import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.SubscriptionStart;
 import io.tailrace.gateway.loop.TopicFinder;
 import io.tailrace.gateway.session.ClientFrame;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /** The plain and consumer-group subscriptions of one WebSocket. {@link ShareMembers} has those of share groups. */
 final class SocketSubscriptions {
 
-    private final Shared shared;
+    private final LoopDependencies shared;
     private final SocketWriter writer;
     private final boolean binary;
     private final Consumer<ServerFrame> answer;
@@ -64,7 +64,7 @@ final class SocketSubscriptions {
      * @param presence supplies the socket's presence state, for subscriptions that appear in presence lists
      */
     SocketSubscriptions(
-            Shared shared,
+            LoopDependencies shared,
             SocketWriter writer,
             boolean binary,
             Consumer<ServerFrame> answer,

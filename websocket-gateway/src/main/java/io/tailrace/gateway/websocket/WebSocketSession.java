@@ -6,9 +6,9 @@ import io.tailrace.cluster.access.GroupedPrincipal;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.frames.FrameSocket;
 import io.tailrace.gateway.frames.SocketWriter;
-import io.tailrace.gateway.login.Reception;
+import io.tailrace.gateway.login.HttpAuthenticator;
+import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.Pulsed;
-import io.tailrace.gateway.loop.Shared;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.PublishEvent;
@@ -45,7 +45,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     private final FrameSocket socket;
     private final boolean binary;
     private final SocketWriter writer;
-    private final Shared shared;
+    private final LoopDependencies shared;
 
     /**
      * This field and the next ones are null until the client uses the feature, so that idle connections take little
@@ -96,10 +96,10 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
             Visitor visitor,
             boolean unknown,
             List<String> otherNodes,
-            Shared shared) {
+            LoopDependencies shared) {
         this.socket = socket;
         this.binary = binary;
-        this.writer = new SocketWriter(socket, shared.departures(), binary, this::onDrained);
+        this.writer = new SocketWriter(socket, shared.flusher(), binary, this::onDrained);
         this.visitor = visitor;
         this.unknown = unknown;
         this.otherNodes = otherNodes;
@@ -146,7 +146,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
 
     void start() {
         socket.listen(this);
-        shared.pulse().add(this);
+        shared.pingTimer().add(this);
         shared.loop().metrics().sockets(1);
         shared.loop().users().audience().connections(1);
     }
@@ -189,7 +189,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     }
 
     private void onMessage(Supplier<ClientFrame> parser) {
-        if (socket.isClosed() && shared.reception().isRevoked(visitor)) {
+        if (socket.isClosed() && shared.authenticator().isRevoked(visitor)) {
             return;
         }
         lastReceivedMs = System.currentTimeMillis();
@@ -278,8 +278,8 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
 
     private void hear(ClientFrame.Hello hello) {
         Optional<Future<Visitor>> bearer = hello.token()
-                .filter(token -> shared.reception().minds(token))
-                .map(token -> shared.reception().bearer(token, visitor.host()));
+                .filter(token -> shared.authenticator().minds(token))
+                .map(token -> shared.authenticator().bearer(token, visitor.host()));
         if (bearer.isEmpty() || bearer.get().isComplete()) {
             welcome(hello, bearer);
             return;
@@ -312,7 +312,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     private boolean knows(Optional<Future<Visitor>> login) {
         if (login.isPresent()) {
             Future<Visitor> bearer = login.get();
-            if (bearer.cause() instanceof Reception.NotReadyException) {
+            if (bearer.cause() instanceof HttpAuthenticator.NotReadyException) {
                 drain(NOT_READY_MS);
                 return false;
             }
@@ -321,7 +321,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
                 return false;
             }
             if (!unknown
-                    && shared.reception().asksWho()
+                    && shared.authenticator().requiresLogin()
                     && !GroupedPrincipal.isSame(bearer.result().principal(), visitor.principal())) {
                 turnAway("this connection is that of " + visitor.principal() + ", and the token is for "
                         + bearer.result().principal());
@@ -455,7 +455,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     }
 
     @Override
-    public void pulse(long nowMs) {
+    public void pingTimer(long nowMs) {
         if (nowMs - lastReceivedMs > SILENCE_MS || (!greeted && nowMs - sinceMs > HELLO_MS)) {
             socket.close(FrameSocket.GOING_AWAY, "nothing was heard");
         } else if (visitor.isOver(nowMs)) {
@@ -475,8 +475,8 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
 
     @Override
     public void recheck() {
-        if (shared.reception().isRevoked(visitor)) {
-            turnAway(Reception.REVOKED);
+        if (shared.authenticator().isRevoked(visitor)) {
+            turnAway(HttpAuthenticator.REVOKED);
         }
     }
 
@@ -501,7 +501,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
 
     @Override
     public void onClosed() {
-        shared.pulse().remove(this);
+        shared.pingTimer().remove(this);
         shared.loop().metrics().sockets(-1);
         shared.loop().users().audience().connections(-1);
         if (presence != null) {

@@ -48,7 +48,7 @@ public final class Jwt {
     public static Optional<String> key(String user, Access access) {
         // Derive the key with another HMAC, because the signature is empty on a node without authentication, and an
         // HMAC key must not be empty.
-        return access.seal(user, KEY_LABEL).map(seal -> encode(mac(KEY_LABEL, seal)));
+        return access.sign(user, KEY_LABEL).map(seal -> encode(mac(KEY_LABEL, seal)));
     }
 
     /**

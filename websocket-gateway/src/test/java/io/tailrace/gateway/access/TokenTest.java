@@ -26,7 +26,7 @@ final class TokenTest {
         }
 
         @Override
-        public Optional<byte[]> seal(String user, byte[] text) {
+        public Optional<byte[]> sign(String user, byte[] text) {
             return Optional.of(new byte[] {(byte) Arrays.hashCode(text)});
         }
     };
@@ -49,7 +49,7 @@ final class TokenTest {
                 + "'keys':['mira'],'beginnings':['room7/'],'data':{'a':'é'}}";
         Base64.Encoder base64 = Base64.getUrlEncoder().withoutPadding();
         String text = base64.encodeToString(fields.replace('\'', '"').getBytes(UTF_8));
-        byte[] seal = ACCESS.seal("shop", text.getBytes(UTF_8)).orElseThrow();
+        byte[] seal = ACCESS.sign("shop", text.getBytes(UTF_8)).orElseThrow();
 
         assertThat(Token.open(text + "." + base64.encodeToString(seal), ACCESS))
                 .contains(token(KeyScope.of(List.of("mira"), List.of("room7/"))));

@@ -17,7 +17,7 @@ final class AdminRoutesTest {
 
     /** The tests only inspect the table, so it needs no services. */
     private static final AdminRoutes ROUTES =
-            new AdminRoutes(new AdminRoutes.Ports(1, null, null, null, null, null, null, null, null, null));
+            new AdminRoutes(new AdminRoutes.Dependencies(1, null, null, null, null, null, null, null, null, null));
 
     private static JsonObject paths() throws Exception {
         try (InputStream file = AdminRoutes.class.getResourceAsStream("/io/tailrace/gateway/web/openapi.json")) {

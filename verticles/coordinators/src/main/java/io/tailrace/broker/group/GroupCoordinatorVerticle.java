@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class GroupCoordinatorVerticle extends VerticleBase {
 
     /** The dependencies of a group shard. {@code machines} creates the state of a partition. */
-    public record Ports(
+    public record Dependencies(
             Bus bus,
             MetadataView metadata,
             Function<ClusterImage, ConfigLayers> layers,
@@ -47,7 +47,7 @@ public final class GroupCoordinatorVerticle extends VerticleBase {
             new HostedCoordinator.Callbacks<>(answer -> {}, error -> {});
 
     private final int shard;
-    private final Ports ports;
+    private final Dependencies deps;
     private final Replies replies = new Replies();
 
     /** The topics that were deleted while a partition was not loaded: their names by id, for each partition. */
@@ -58,25 +58,25 @@ public final class GroupCoordinatorVerticle extends VerticleBase {
     private ClusterImage seen = ClusterImage.empty("");
 
     @SuppressWarnings("NullAway.Init") // start() initializes the other fields
-    public GroupCoordinatorVerticle(int shard, Ports ports) {
+    public GroupCoordinatorVerticle(int shard, Dependencies deps) {
         this.shard = shard;
-        this.ports = ports;
+        this.deps = deps;
     }
 
     @Override
     public Future<?> start() {
-        int shards = ports.bus().shardCount();
+        int shards = deps.bus().shardCount();
         host = new CoordinatorHost<>(
-                new CoordinatorHost.Node(ports.nodeId(), context, ports.bus(), ports.metadata(), ports.layers()),
+                new CoordinatorHost.Node(deps.nodeId(), context, deps.bus(), deps.metadata(), deps.layers()),
                 new CoordinatorHost.Kind<>(
                         Topic.GROUP_METADATA_TOPIC_NAME,
                         StateMemory.Kind.GROUPS,
                         partition -> GroupCoordinators.shardOf(partition, shards) == shard,
                         GroupRecordTypes.codec(),
-                        ports.machines()),
+                        deps.machines()),
                 this::sendDroppedTopics,
                 replies::flush);
-        consumer = ports.bus().serveGroup(shard, this::take);
+        consumer = deps.bus().serveGroup(shard, this::take);
         host.start(this::dropDeletedTopics);
         return consumer.completion();
     }

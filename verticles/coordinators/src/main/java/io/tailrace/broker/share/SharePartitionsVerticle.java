@@ -31,13 +31,13 @@ import org.jspecify.annotations.Nullable;
 public final class SharePartitionsVerticle extends VerticleBase {
 
     /** The verticle's dependencies. */
-    public record Ports(
+    public record Dependencies(
             Bus bus,
             MetadataView metadata,
             int nodeId,
             ShareStates states,
             ShareRules rules,
-            DeadLetterPorts deadLetters) {}
+            DeadLetterDependencies deadLetters) {}
 
     private static final long UNLOAD_RETRY_MS = 1_000;
 
@@ -45,7 +45,7 @@ public final class SharePartitionsVerticle extends VerticleBase {
     private static final int MAX_LISTED_LOCKS = 1_000;
 
     private final int shard;
-    private final Ports ports;
+    private final Dependencies deps;
     private final Replies replies = new Replies();
     private final Map<ShareKey, SharePartitionHost> shares = new HashMap<>();
     private final Set<ShareFetcher> fetchers = new LinkedHashSet<>();
@@ -54,9 +54,9 @@ public final class SharePartitionsVerticle extends VerticleBase {
     private boolean imageScheduled;
 
     @SuppressWarnings("NullAway.Init") // start() initializes the other fields
-    public SharePartitionsVerticle(int shard, Ports ports) {
+    public SharePartitionsVerticle(int shard, Dependencies deps) {
         this.shard = shard;
-        this.ports = ports;
+        this.deps = deps;
     }
 
     @Override
@@ -64,14 +64,14 @@ public final class SharePartitionsVerticle extends VerticleBase {
         services = new ShareServices(
                 vertx,
                 context,
-                ports.bus(),
-                ports.metadata(),
-                ports.states(),
-                ports.rules(),
-                ports.deadLetters(),
+                deps.bus(),
+                deps.metadata(),
+                deps.states(),
+                deps.rules(),
+                deps.deadLetters(),
                 replies::flush);
-        ports.metadata().onChange(image -> context.runOnContext(applied -> scheduleImage()));
-        MessageConsumer<Call<ShareCall<?>>> created = ports.bus().serveShare(shard, this::take);
+        deps.metadata().onChange(image -> context.runOnContext(applied -> scheduleImage()));
+        MessageConsumer<Call<ShareCall<?>>> created = deps.bus().serveShare(shard, this::take);
         consumer = created;
         return created.completion();
     }
@@ -171,7 +171,7 @@ public final class SharePartitionsVerticle extends VerticleBase {
         if (known != null) {
             return known;
         }
-        ClusterImage image = ports.metadata().image();
+        ClusterImage image = deps.metadata().image();
         PartitionImage led = led(image, partition);
         SharePartitionHost created = new SharePartitionHost(
                 services, key, partition, led == null ? -1 : led.leaderEpoch(), failed -> shares.remove(key, failed));
@@ -193,7 +193,7 @@ public final class SharePartitionsVerticle extends VerticleBase {
     }
 
     private @Nullable PartitionImage led(ClusterImage image, PartitionKey partition) {
-        return partition.in(image).filter(it -> it.leader() == ports.nodeId()).orElse(null);
+        return partition.in(image).filter(it -> it.leader() == deps.nodeId()).orElse(null);
     }
 
     /** Coalesces a burst of images into one update. */
@@ -206,7 +206,7 @@ public final class SharePartitionsVerticle extends VerticleBase {
 
     private void follow() {
         imageScheduled = false;
-        ClusterImage image = ports.metadata().image();
+        ClusterImage image = deps.metadata().image();
         for (SharePartitionHost share : new ArrayList<>(shares.values())) {
             PartitionImage led = led(image, share.partition());
             if (led == null || led.leaderEpoch() != share.leaderEpoch() || share.isOutdated()) {

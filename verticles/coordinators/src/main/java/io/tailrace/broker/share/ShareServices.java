@@ -28,7 +28,7 @@ record ShareServices(
         MetadataView metadata,
         ShareStates states,
         ShareRules rules,
-        DeadLetterPorts deadLetters,
+        DeadLetterDependencies deadLetters,
         Runnable flush) {
 
     /** The first level of {@code share.version} with dead letter topics. */

@@ -23,7 +23,7 @@ import java.util.function.Function;
 public final class TransactionCoordinatorVerticle extends VerticleBase {
 
     /** The verticle's dependencies. */
-    public record Ports(
+    public record Dependencies(
             Bus bus,
             MetadataView metadata,
             Function<ClusterImage, ConfigLayers> layers,
@@ -35,9 +35,9 @@ public final class TransactionCoordinatorVerticle extends VerticleBase {
     private final List<TransactionShard> shards = new ArrayList<>();
 
     /** @param logShards the contexts of the log shards, in shard order */
-    public TransactionCoordinatorVerticle(Ports ports, List<Context> logShards, MarkerGate markers) {
+    public TransactionCoordinatorVerticle(Dependencies deps, List<Context> logShards, MarkerGate markers) {
         for (Context logShard : logShards) {
-            shards.add(new TransactionShard(shards.size(), logShard, ports, markers));
+            shards.add(new TransactionShard(shards.size(), logShard, deps, markers));
         }
     }
 

@@ -28,36 +28,36 @@ final class TransactionShard {
 
     private final int shard;
     private final Context context;
-    private final TransactionCoordinatorVerticle.Ports ports;
+    private final TransactionCoordinatorVerticle.Dependencies deps;
     private final Replies replies = new Replies();
     private final CoordinatorHost<TransactionRequest, TransactionAnswer, Decided> host;
     private @Nullable MessageConsumer<Call<TransactionCall>> consumer;
 
     /** @param context the log shard's context */
-    TransactionShard(int shard, Context context, TransactionCoordinatorVerticle.Ports ports, MarkerGate gate) {
+    TransactionShard(int shard, Context context, TransactionCoordinatorVerticle.Dependencies deps, MarkerGate gate) {
         this.shard = shard;
         this.context = context;
-        this.ports = ports;
+        this.deps = deps;
         Vertx vertx = context.owner();
-        Bus bus = ports.bus();
-        LocalMarkers here = new LocalMarkers(bus, ports.metadata(), ports.groups());
-        Endings endings = new Endings(
-                vertx, new MarkerWriter(vertx, ports.metadata(), ports.nodeId(), here, ports.nodes()), gate);
+        Bus bus = deps.bus();
+        LocalMarkers here = new LocalMarkers(bus, deps.metadata(), deps.groups());
+        Endings endings =
+                new Endings(vertx, new MarkerWriter(vertx, deps.metadata(), deps.nodeId(), here, deps.nodes()), gate);
         this.host = new CoordinatorHost<>(
-                new CoordinatorHost.Node(ports.nodeId(), context, bus, ports.metadata(), ports.layers()),
+                new CoordinatorHost.Node(deps.nodeId(), context, bus, deps.metadata(), deps.layers()),
                 new CoordinatorHost.Kind<>(
                         Topic.TRANSACTION_STATE_TOPIC_NAME,
                         StateMemory.Kind.TRANSACTIONS,
                         partition -> bus.transactionShardOf(partition) == shard,
                         TransactionRecords.codec(),
-                        journal -> new TransactionMachine(ports.rules(), journal)),
+                        journal -> new TransactionMachine(deps.rules(), journal)),
                 endings::serve,
                 replies::flush);
     }
 
     Future<?> start() {
         return onShard(() -> {
-            MessageConsumer<Call<TransactionCall>> created = ports.bus().serveTransactions(shard, this::take);
+            MessageConsumer<Call<TransactionCall>> created = deps.bus().serveTransactions(shard, this::take);
             consumer = created;
             host.start(image -> {});
             return created.completion();

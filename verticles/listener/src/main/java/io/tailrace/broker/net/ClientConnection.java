@@ -90,7 +90,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         this.services = services;
         this.remote = remote;
         this.onClosed = onClosed;
-        this.heap = new HeapShare(services.ports().memory().heap());
+        this.heap = new HeapShare(services.deps().memory().heap());
         this.dispatcher = new RequestDispatcher(services, context, heap);
     }
 
@@ -179,7 +179,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         atRest = now.isQuiet() && !here.intake().isPartial() && gate.isOpen();
         if (verdict == ConnectionClock.Verdict.IDLE) {
             close(here.channel());
-        } else if (verdict.isFinal(services.ports().memory())) {
+        } else if (verdict.isFinal(services.deps().memory())) {
             closeAsBroken(here, verdict.reason());
         }
     }
@@ -288,7 +288,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         if (runningBytes < MIN_RUNNING_BYTES) {
             return true;
         }
-        RequestBudget budget = services.ports().memory().frames();
+        RequestBudget budget = services.deps().memory().frames();
         return runningBytes < (budget.capacityBytes() - budget.usedBytes()) / FREE_BUDGET_DIVISOR
                 && System.nanoTime() - inFlight.first().startedNanos() < MAX_PIPELINE_NANOS;
     }
@@ -319,16 +319,16 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
             waiting = frame;
             gate.set(Reason.HEAP, true);
             heap.await(() ->
-                    onLoopLater(here, Reason.HEAP, services.ports().memory().heap()));
+                    onLoopLater(here, Reason.HEAP, services.deps().memory().heap()));
             return;
         } catch (MalformedFrameException e) {
-            services.ports().memory().frames().release(frameBytes);
+            services.deps().memory().frames().release(frameBytes);
             frame.release();
             closeAsBroken(here, e.reason());
             return;
         }
         frame.release();
-        services.ports()
+        services.deps()
                 .metrics()
                 .requestReceived(request.head().api(), request.head().version(), frameBytes);
         inFlight.add(request);
@@ -378,7 +378,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
         request.answer(encode(here, request, response));
         runningBytes -= request.frameBytes();
-        services.ports().memory().frames().release(request.frameBytes());
+        services.deps().memory().frames().release(request.frameBytes());
         heap.settle(request.heapBytes());
         if (closed) {
             drop(here, request);
@@ -425,7 +425,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         if (response != null) {
             here.outlet().write(response);
         }
-        services.ports()
+        services.deps()
                 .metrics()
                 .responseSent(request.head().api(), frameBytes, System.nanoTime() - request.startedNanos());
     }
@@ -442,7 +442,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         unpaidNanos = 0;
         mute(
                 here,
-                services.ports()
+                services.deps()
                         .throttle()
                         .throttleMs(request.context(), request.head().api(), response, work));
     }
@@ -473,7 +473,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         if (mayStart && here.intake().mustWait() && gate.set(Reason.BUDGET, true)) {
             here.intake()
                     .await(() -> onLoopLater(
-                            here, Reason.BUDGET, services.ports().memory().frames()));
+                            here, Reason.BUDGET, services.deps().memory().frames()));
         }
         here.channel().channel().config().setAutoRead(gate.isOpen());
     }
@@ -506,7 +506,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         closed = true;
         here.intake().close();
         if (waiting != null) {
-            services.ports().memory().frames().release(waiting.readableBytes());
+            services.deps().memory().frames().release(waiting.readableBytes());
             waiting.release();
             waiting = null;
         }

@@ -21,13 +21,13 @@ final class ConnectionServices {
 
     private final ListenerConfig config;
     private final ApiRegistry apis;
-    private final ListenerPorts ports;
+    private final ListenerDependencies deps;
     private final LogLimiter lines = new LogLimiter(LINES);
 
-    ConnectionServices(ListenerConfig config, ApiRegistry apis, ListenerPorts ports) {
+    ConnectionServices(ListenerConfig config, ApiRegistry apis, ListenerDependencies deps) {
         this.config = config;
         this.apis = apis;
-        this.ports = ports;
+        this.deps = deps;
     }
 
     ListenerConfig config() {
@@ -38,8 +38,8 @@ final class ConnectionServices {
         return apis;
     }
 
-    ListenerPorts ports() {
-        return ports;
+    ListenerDependencies deps() {
+        return deps;
     }
 
     /**
@@ -47,51 +47,51 @@ final class ConnectionServices {
      * when an admitted connection ends.
      */
     long admit(Channel connection, InetSocketAddress remote) {
-        if (ports.descriptors().isTouchedBy(connection)) {
-            return refuse(remote, ports.descriptors().reason());
+        if (deps.descriptors().isTouchedBy(connection)) {
+            return refuse(remote, deps.descriptors().reason());
         }
         String ip = remote.getAddress().getHostAddress();
-        ConnectionRules rules = ports.admission().rules(config.connections());
-        if (!ports.counts().tryOpen(ip, rules)) {
+        ConnectionRules rules = deps.admission().rules(config.connections());
+        if (!deps.counts().tryOpen(ip, rules)) {
             return refuse(
                     remote,
-                    ports.counts().total() >= rules.maxConnections()
+                    deps.counts().total() >= rules.maxConnections()
                             ? "max.connections is " + rules.maxConnections()
                             : "max.connections.per.ip is " + rules.maxFor(ip) + " for it");
         }
-        long waitMs = ports.admission().waitMs(remote);
+        long waitMs = deps.admission().waitMs(remote);
         if (waitMs == ConnectionAdmission.REFUSED) {
-            ports.counts().close(ip);
+            deps.counts().close(ip);
             return refuse(remote, "connections come faster than max.connection.creation.rate or a quota allows");
         }
-        ports.metrics().connectionOpened();
+        deps.metrics().connectionOpened();
         if (waitMs > 0) {
-            ports.metrics().throttled(AddressQuotas.CONNECTION_CREATION_RATE, waitMs);
+            deps.metrics().throttled(AddressQuotas.CONNECTION_CREATION_RATE, waitMs);
         }
         return waitMs;
     }
 
     private long refuse(InetSocketAddress remote, String reason) {
-        ports.metrics().connectionRefused();
+        deps.metrics().connectionRefused();
         if (mayLog()) {
             LOG.warn(
                     "connection refused: listener={} remote={} connections={} reason={}",
                     config.name(),
                     remote,
-                    ports.counts().total(),
+                    deps.counts().total(),
                     reason);
         }
         return ConnectionAdmission.REFUSED;
     }
 
     void closed(InetSocketAddress remote) {
-        ports.counts().close(remote.getAddress().getHostAddress());
-        ports.metrics().connectionClosed();
+        deps.counts().close(remote.getAddress().getHostAddress());
+        deps.metrics().connectionClosed();
     }
 
     /** Counts and logs a connection that is closed because of its client's behaviour. */
     void broken(ConnectionState connection, String reason) {
-        ports.metrics().connectionBroken();
+        deps.metrics().connectionBroken();
         if (mayLog()) {
             LOG.warn(
                     "connection closed: listener={} connection={} remote={} reason={}",
@@ -104,7 +104,7 @@ final class ConnectionServices {
 
     /** Logs a request that a handler rejected or failed on. Unexpected failures include their stack trace. */
     void failed(InFlightRequest request, Throwable failure) {
-        ports.metrics().requestFailed(request.head().api());
+        deps.metrics().requestFailed(request.head().api());
         if (!mayLog()) {
             return;
         }
@@ -121,7 +121,7 @@ final class ConnectionServices {
 
     /** Counts and logs a connection that is closed because of a bug in the listener. */
     void crashed(InetSocketAddress remote, Throwable failure) {
-        ports.metrics().connectionBroken();
+        deps.metrics().connectionBroken();
         if (!mayLog()) {
             return;
         }

@@ -30,16 +30,16 @@ public final class KafkaListener {
     private final Vertx vertx;
     private final ListenerConfig config;
     private final ApiRegistry apis;
-    private final ListenerPorts ports;
+    private final ListenerDependencies deps;
     private final List<ListenerVerticle> loops = new CopyOnWriteArrayList<>();
     private @Nullable String deploymentId;
 
     /** Creates the listener without binding its port. */
-    public KafkaListener(Vertx vertx, ListenerConfig config, ApiRegistry apis, ListenerPorts ports) {
+    public KafkaListener(Vertx vertx, ListenerConfig config, ApiRegistry apis, ListenerDependencies deps) {
         this.vertx = vertx;
         this.config = config;
         this.apis = apis;
-        this.ports = ports;
+        this.deps = deps;
     }
 
     /**
@@ -51,7 +51,7 @@ public final class KafkaListener {
         AtomicInteger bound = new AtomicInteger();
         return vertx.deployVerticle(
                         () -> {
-                            ListenerVerticle loop = new ListenerVerticle(config, port, apis, ports, bound::set);
+                            ListenerVerticle loop = new ListenerVerticle(config, port, apis, deps, bound::set);
                             loops.add(loop);
                             return loop;
                         },

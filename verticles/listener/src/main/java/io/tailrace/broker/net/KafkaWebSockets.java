@@ -18,18 +18,18 @@ public final class KafkaWebSockets {
 
     private final ListenerConfig config;
     private final ApiRegistry apis;
-    private final ListenerPorts ports;
+    private final ListenerDependencies deps;
 
     /** Uses only the name and the limits of {@code config}. It binds no port. */
-    public KafkaWebSockets(ListenerConfig config, ApiRegistry apis, ListenerPorts ports) {
+    public KafkaWebSockets(ListenerConfig config, ApiRegistry apis, ListenerDependencies deps) {
         this.config = config;
         this.apis = apis;
-        this.ports = ports;
+        this.deps = deps;
     }
 
     /** Creates the state for one event loop. Call this on that loop. */
     public Loop open(Vertx vertx, Context context) {
-        return new Loop(new LoopConnections(vertx, context, new ConnectionServices(config, apis, ports)));
+        return new Loop(new LoopConnections(vertx, context, new ConnectionServices(config, apis, deps)));
     }
 
     /** The WebSocket connections of one event loop. */

@@ -21,10 +21,10 @@ final class ListenerVerticle extends VerticleBase {
     private @Nullable LoopConnections connections;
     private volatile @Nullable NetServer server;
 
-    ListenerVerticle(ListenerConfig config, int port, ApiRegistry apis, ListenerPorts ports, IntConsumer bound) {
+    ListenerVerticle(ListenerConfig config, int port, ApiRegistry apis, ListenerDependencies deps, IntConsumer bound) {
         this.config = config;
         this.port = port;
-        this.services = new ConnectionServices(config, apis, ports);
+        this.services = new ConnectionServices(config, apis, deps);
         this.bound = bound;
     }
 

@@ -128,7 +128,7 @@ final class LoopConnections {
             }
         }
         due.forEach(connection -> connection.sweep(nowMs));
-        if (services.ports().memory().heap().isShort()) {
+        if (services.deps().memory().heap().isShort()) {
             endLongPolls();
         }
         updateSweepTimer();

@@ -22,13 +22,13 @@ record OpenConnection(
         SslHandler ssl = channel.pipeline().get(SslHandler.class);
         boolean isBare = ssl == null && channel.pipeline().get(WebSocketBytes.class) == null;
         FrameIntake intake =
-                new FrameIntake(FrameAssembler.POOL, services.ports().memory().frames());
+                new FrameIntake(FrameAssembler.POOL, services.deps().memory().frames());
         if (isBare) {
             channel.channel().config().setRecvByteBufAllocator(new FrameReads(intake::target));
         } else if (ssl != null) {
             channel.pipeline().addBefore(channel.name(), "chunks", new ChunkedWriteHandler());
         }
-        ConnectionAuthenticator authenticator = services.ports()
+        ConnectionAuthenticator authenticator = services.deps()
                 .authenticators()
                 .open(remote, ssl == null ? null : ssl.engine().getSession());
         InetSocketAddress dialled = (InetSocketAddress) channel.channel().localAddress();
@@ -39,11 +39,11 @@ record OpenConnection(
                 new ResponseEncoder(
                         channel.alloc(),
                         ssl == null ? FileParts.sendfile() : FileParts.chunked(),
-                        services.ports().memory().responses()),
+                        services.deps().memory().responses()),
                 new ResponseOutlet(
                         channel,
                         services.config().requests().queuedResponseBytes(),
-                        services.ports().memory().responses(),
+                        services.deps().memory().responses(),
                         isBare,
                         onDrained),
                 new ConnectionClock(services.config().connections(), System.currentTimeMillis()),

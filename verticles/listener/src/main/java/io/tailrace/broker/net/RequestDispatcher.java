@@ -42,7 +42,7 @@ final class RequestDispatcher {
         this.rules = services.config().requests();
         this.context = context;
         this.heap = heap;
-        this.memory = services.ports().memory();
+        this.memory = services.deps().memory();
         this.affordableReads = HeapShare.affordableReads(memory.heap());
     }
 

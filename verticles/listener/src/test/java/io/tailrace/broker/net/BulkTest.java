@@ -199,12 +199,12 @@ final class BulkTest {
     @Test
     void anAnswerLargerThanTheNodeMayHoldBecomesAnErrorThatSaysSo() throws Exception {
         broker.close();
-        ListenerPorts plain = ListenerPorts.plain(RequestBudget.ofThisMachine());
+        ListenerDependencies plain = ListenerDependencies.plain(RequestBudget.ofThisMachine());
         NodeMemory small =
                 new NodeMemory(plain.memory().frames(), plain.memory().heap(), new ResponseMemory(100_000));
         broker = ListenerFixture.start(
                 ListenerFixture.config(),
-                new ListenerPorts(
+                new ListenerDependencies(
                         small,
                         plain.counts(),
                         plain.descriptors(),
@@ -242,7 +242,7 @@ final class BulkTest {
     private ListenerFixture start(RequestBudget budget) {
         return ListenerFixture.start(
                 ListenerFixture.config(),
-                ListenerPorts.plain(budget),
+                ListenerDependencies.plain(budget),
                 api(ApiKeys.PRODUCE, (context, request) -> {
                     ProduceRequestData data = (ProduceRequestData) request;
                     ByteBuffer records = ((MemoryRecords) data.topicData()

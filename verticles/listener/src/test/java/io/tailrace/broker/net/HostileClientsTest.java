@@ -89,7 +89,7 @@ final class HostileClientsTest {
     /** Kafka's own readers would take minutes for it. */
     @Test
     void hangsUpOnThousandsOfTopicsOfOneName() throws IOException {
-        restart(config(), ListenerPorts.plain(RequestBudget.ofThisMachine()), createTopics());
+        restart(config(), ListenerDependencies.plain(RequestBudget.ofThisMachine()), createTopics());
         int count = 8_000;
         ByteBuffer frame = ByteBuffer.allocate(14 + 17 * count + 5)
                 .putShort(ApiKeys.CREATE_TOPICS.id)
@@ -186,7 +186,9 @@ final class HostileClientsTest {
     @Test
     void leavesTheLastDescriptorsToTheNode() throws IOException {
         assumeTrue(broker.vertx().isNativeTransportEnabled(), "only native transports tell the number of a descriptor");
-        restart(config(), ListenerPorts.plain(RequestBudget.ofThisMachine()).with(new DescriptorReserve(16)));
+        restart(
+                config(),
+                ListenerDependencies.plain(RequestBudget.ofThisMachine()).with(new DescriptorReserve(16)));
 
         assertThat(broker.connect().isHungUpOn()).isTrue();
         assertThat(broker.counts.total()).isZero();
@@ -194,7 +196,7 @@ final class HostileClientsTest {
 
     @Test
     void asksTheAdmissionHook() throws IOException {
-        ListenerPorts plain = ListenerPorts.plain(RequestBudget.ofThisMachine());
+        ListenerDependencies plain = ListenerDependencies.plain(RequestBudget.ofThisMachine());
         restart(config(), plain.with(remote -> ConnectionAdmission.REFUSED));
 
         assertThat(broker.connect().isHungUpOn()).isTrue();
@@ -209,8 +211,8 @@ final class HostileClientsTest {
 
     @Test
     void strangersGetSmallFramesFewApisAndLittleTime() throws IOException {
-        ListenerPorts plain = ListenerPorts.plain(RequestBudget.ofThisMachine());
-        ListenerPorts strangers = plain.with((remote, session) -> new Nobody());
+        ListenerDependencies plain = ListenerDependencies.plain(RequestBudget.ofThisMachine());
+        ListenerDependencies strangers = plain.with((remote, session) -> new Nobody());
         restart(config().with(new ConnectionRules(1000, 1000, Map.of(), 600_000, 600_000, 600_000)), strangers);
         RawClient large = broker.connect();
         large.send(ByteBuffer.allocate(4).putInt(512 * 1024 + 1).array());
@@ -234,7 +236,7 @@ final class HostileClientsTest {
 
     @Test
     void doesNotReadThrottledClients() throws IOException {
-        ListenerPorts plain = ListenerPorts.plain(RequestBudget.ofThisMachine());
+        ListenerDependencies plain = ListenerDependencies.plain(RequestBudget.ofThisMachine());
         restart(config(), plain.with((context, api, response, work) -> context.correlationId() == 1 ? 300 : 0));
         RawClient client = broker.connect();
         long sentNanos = System.nanoTime();
@@ -304,16 +306,16 @@ final class HostileClientsTest {
     }
 
     private void restart(ListenerConfig config) {
-        restart(config, ListenerPorts.plain(RequestBudget.ofThisMachine()));
+        restart(config, ListenerDependencies.plain(RequestBudget.ofThisMachine()));
     }
 
-    private void restart(ListenerConfig config, ListenerPorts ports) {
-        restart(config, ports, heartbeats());
+    private void restart(ListenerConfig config, ListenerDependencies deps) {
+        restart(config, deps, heartbeats());
     }
 
-    private void restart(ListenerConfig config, ListenerPorts ports, KafkaApi<?> api) {
+    private void restart(ListenerConfig config, ListenerDependencies deps, KafkaApi<?> api) {
         broker.close();
-        broker = ListenerFixture.start(config, ports, api);
+        broker = ListenerFixture.start(config, deps, api);
     }
 
     private static KafkaApi<?> createTopics() {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 final class KafkaWebSocketsTest {
 
-    private final ListenerPorts ports = ListenerPorts.plain(RequestBudget.ofThisMachine());
+    private final ListenerDependencies deps = ListenerDependencies.plain(RequestBudget.ofThisMachine());
     private final Vertx vertx = Vertx.vertx();
     private KafkaWebSockets.Loop loop;
     private int port;
@@ -30,7 +30,7 @@ final class KafkaWebSocketsTest {
         KafkaWebSockets sockets = new KafkaWebSockets(
                 ListenerFixture.config().with(rules),
                 ApiRegistry.of(List.of(), () -> ListenerFixture.FEATURES, () -> new NodeIdentity("c", 1)),
-                ports);
+                deps);
         ListenerFixture.await(vertx.deployVerticle(new VerticleBase() {
             @Override
             public Future<?> start() {
@@ -49,7 +49,7 @@ final class KafkaWebSocketsTest {
     @AfterEach
     void end() {
         ListenerFixture.await(vertx.close());
-        assertThat(ports.counts().total())
+        assertThat(deps.counts().total())
                 .as("connections that are still counted")
                 .isZero();
     }
@@ -75,7 +75,7 @@ final class KafkaWebSocketsTest {
         WebSocketWire wire = open();
         wire.send(frame(1));
         wire.receive();
-        assertThat(ports.counts().total()).isEqualTo(1);
+        assertThat(deps.counts().total()).isEqualTo(1);
         wire.socket().sendClose(4000, "").join();
         // Vert.x by itself would wait for ten seconds; the JDK's own client for thirty.
         assertThat(wire.closed().get(8, TimeUnit.SECONDS)).isEqualTo(4000);

@@ -37,20 +37,20 @@ final class ListenerFixture implements AutoCloseable {
     private final int port;
     private final List<RawClient> clients = new ArrayList<>();
 
-    private ListenerFixture(ListenerConfig config, ListenerPorts ports, List<KafkaApi<?>> apis) {
-        budget = ports.memory().frames();
-        counts = ports.counts();
+    private ListenerFixture(ListenerConfig config, ListenerDependencies deps, List<KafkaApi<?>> apis) {
+        budget = deps.memory().frames();
+        counts = deps.counts();
         ApiRegistry registry = ApiRegistry.of(apis, () -> FEATURES, () -> new NodeIdentity("this-cluster", 7));
-        listener = new KafkaListener(vertx, config, registry, ports);
+        listener = new KafkaListener(vertx, config, registry, deps);
         port = await(listener.listen());
     }
 
     static ListenerFixture start(KafkaApi<?>... apis) {
-        return start(config(), ListenerPorts.plain(RequestBudget.ofThisMachine()), apis);
+        return start(config(), ListenerDependencies.plain(RequestBudget.ofThisMachine()), apis);
     }
 
-    static ListenerFixture start(ListenerConfig config, ListenerPorts ports, KafkaApi<?>... apis) {
-        return new ListenerFixture(config, ports, List.of(apis));
+    static ListenerFixture start(ListenerConfig config, ListenerDependencies deps, KafkaApi<?>... apis) {
+        return new ListenerFixture(config, deps, List.of(apis));
     }
 
     static ListenerConfig config() {

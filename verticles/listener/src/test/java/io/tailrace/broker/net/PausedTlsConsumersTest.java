@@ -86,8 +86,8 @@ final class PausedTlsConsumersTest {
     private ListenerFixture start(Path keys, ResponseMemory responses, FileChannel file) {
         PfxOptions identity = new PfxOptions().setPath(keys.toString()).setPassword(PASSWORD);
         ServerTls tls = new ServerTls(identity, Optional.empty(), ClientAuth.NONE, Set.of("TLSv1.3"), Set.of());
-        ListenerPorts plain = ListenerPorts.plain(RequestBudget.ofThisMachine());
-        ListenerPorts ports = new ListenerPorts(
+        ListenerDependencies plain = ListenerDependencies.plain(RequestBudget.ofThisMachine());
+        ListenerDependencies deps = new ListenerDependencies(
                 new NodeMemory(plain.memory().frames(), plain.memory().heap(), responses),
                 plain.counts(),
                 plain.descriptors(),
@@ -96,7 +96,7 @@ final class PausedTlsConsumersTest {
                 plain.throttle(),
                 plain.metrics());
         return ListenerFixture.start(
-                ListenerFixture.config().with(Optional.of(tls)), ports, api(ApiKeys.FETCH, (context, request) -> {
+                ListenerFixture.config().with(Optional.of(tls)), deps, api(ApiKeys.FETCH, (context, request) -> {
                     fetches.incrementAndGet();
                     FetchableTopicResponse topic = new FetchableTopicResponse().setTopic("t");
                     topic.partitions().add(new PartitionData().setRecords(new FileRecords(file)));

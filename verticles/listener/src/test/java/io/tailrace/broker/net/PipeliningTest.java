@@ -45,7 +45,7 @@ final class PipeliningTest {
                     1 << 20));
     private final ListenerFixture broker = ListenerFixture.start(
             config,
-            ListenerPorts.plain(RequestBudget.ofThisMachine()),
+            ListenerDependencies.plain(RequestBudget.ofThisMachine()),
             api(ApiKeys.HEARTBEAT, (context, request) -> {
                 Promise<ApiMessage> answer = Promise.promise();
                 asked.add(new Asked(((HeartbeatRequestData) request).memberId(), answer));
@@ -113,8 +113,8 @@ final class PipeliningTest {
     /** Nine requests of 30 KB exceed 256 KiB, which is more than an eighth of the budget. */
     @Test
     void leavesMostOfTheRequestBudgetToOtherConnections() throws Exception {
-        ListenerPorts ports = ListenerPorts.plain(new RequestBudget(2 << 20));
-        try (ListenerFixture small = ListenerFixture.start(config, ports, api(ApiKeys.HEARTBEAT, (context, request) -> {
+        ListenerDependencies deps = ListenerDependencies.plain(new RequestBudget(2 << 20));
+        try (ListenerFixture small = ListenerFixture.start(config, deps, api(ApiKeys.HEARTBEAT, (context, request) -> {
             Promise<ApiMessage> answer = Promise.promise();
             asked.add(new Asked(((HeartbeatRequestData) request).memberId(), answer));
             return answer.future();
@@ -150,7 +150,7 @@ final class PipeliningTest {
         RequestBudget budget = new RequestBudget(32 << 20);
         Object other = new Object();
         try (ListenerFixture node = ListenerFixture.start(
-                config, ListenerPorts.plain(budget), api(ApiKeys.HEARTBEAT, (context, request) -> {
+                config, ListenerDependencies.plain(budget), api(ApiKeys.HEARTBEAT, (context, request) -> {
                     Promise<ApiMessage> answer = Promise.promise();
                     asked.add(new Asked("", answer));
                     return answer.future();

@@ -39,7 +39,7 @@ class ClusterFormationTest {
     private final Vertx vertx = Vertx.vertx();
     private final int port = FreePorts.one();
     private final List<ClusterFormation> formations = new ArrayList<>();
-    private final Set<NodeSeat> greeted = ConcurrentHashMap.newKeySet();
+    private final Set<NodeEndpoints> greeted = ConcurrentHashMap.newKeySet();
 
     /** So many nodes does the name stand for. */
     private final AtomicInteger known = new AtomicInteger();
@@ -73,7 +73,7 @@ class ClusterFormationTest {
         ClusterFormation formation = new ClusterFormation(
                 vertx,
                 peers,
-                new NodeSeat(id, address(id), "bus " + id, true),
+                new NodeEndpoints(id, address(id), "bus " + id, true),
                 new PeerNames(vertx, told, this::lookUp),
                 nodes);
         formation.onGreeting(greeted::add);
@@ -267,7 +267,9 @@ class ClusterFormationTest {
         assertThat(await(identified.get(2))).isEqualTo(new Identity(Optional.of("the cluster"), false));
         assertThat(formations.get(0).addressOf(2)).contains(address(2));
         assertThat(greeted)
-                .contains(new NodeSeat(1, address(1), "bus 1", true), new NodeSeat(3, address(3), "bus 3", true));
+                .contains(
+                        new NodeEndpoints(1, address(1), "bus 1", true),
+                        new NodeEndpoints(3, address(3), "bus 3", true));
     }
 
     private static QuorumView view(int leader) {

@@ -89,7 +89,7 @@ class DirectMembershipTest {
                 nodes.stream().map(it -> it.address().membership()).toList();
         OlderNodes older = new OlderNodes(tls, listed);
         DirectMembership membership = new DirectMembership(
-                new NodeSeat(id, address, "bus " + id + " of " + address, tls.isOn()),
+                new NodeEndpoints(id, address, "bus " + id + " of " + address, tls.isOn()),
                 () -> HazelcastMembership.configure(
                         new MembershipConfig(
                                 id,
@@ -202,8 +202,8 @@ class DirectMembershipTest {
         listen(two, "node 2");
         assertThatThrownBy(() -> done(ask(one, 2))).hasCauseInstanceOf(ReplyException.class);
 
-        one.membership().greeted(two.membership().seat());
-        two.membership().greeted(one.membership().seat());
+        one.membership().greeted(two.membership().endpoints());
+        two.membership().greeted(one.membership().endpoints());
 
         assertThat(done(ask(one, 2))).isEqualTo("node 2");
         assertThat(nodes).noneMatch(node -> node.membership().begun().isComplete());
@@ -212,7 +212,7 @@ class DirectMembershipTest {
     @Test
     void aNodeJoinsTheMembershipForOneOfAnEarlierRelease() throws Exception {
         Node one = open(1, TLS);
-        one.membership().greeted(new NodeSeat(2, new PeerAddress("127.0.0.1", FreePorts.inARow(3)), "", false));
+        one.membership().greeted(new NodeEndpoints(2, new PeerAddress("127.0.0.1", FreePorts.inARow(3)), "", false));
         done(one.membership().begun());
     }
 

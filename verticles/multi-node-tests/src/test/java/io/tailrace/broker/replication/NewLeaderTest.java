@@ -37,12 +37,12 @@ class NewLeaderTest {
     private final TestController controller = new TestController();
     private final Promise<ReplicaMessage.Fetch> firstFetch = Promise.promise();
     private TestNode node;
-    private ReplicaPorts ports;
+    private ReplicaDependencies deps;
 
     @BeforeEach
     void start() {
         node = new TestNode(1, directory, controller, 600_000);
-        ports = node.register(new SilentLeader(), 1);
+        deps = node.register(new SilentLeader(), 1);
         controller.join(2, new Uuid(2, 2));
         controller.join(3, new Uuid(3, 3));
     }
@@ -58,7 +58,7 @@ class NewLeaderTest {
         controller.createTopic("followed", List.of(2, 1), 1);
 
         node.vertx().runOnContext(any -> {
-            LeaderFetcher fetcher = new LeaderFetcher(node.vertx(), ports, 2, new CopyPace(1, 1, 0, 0));
+            LeaderFetcher fetcher = new LeaderFetcher(node.vertx(), deps, 2, new CopyPace(1, 1, 0, 0));
             fetcher.wakeUp();
             fetcher.wakeUp();
         });
@@ -95,7 +95,7 @@ class NewLeaderTest {
 
     private Future<ListOffsets.Reply> end(PartitionKey key) {
         ListOffsets.Part latest = new ListOffsets.Part(key, -1, -1);
-        return ports.bus().ask(node.shardOf(key), new ListOffsets(Isolation.READ_UNCOMMITTED, List.of(latest)));
+        return deps.bus().ask(node.shardOf(key), new ListOffsets(Isolation.READ_UNCOMMITTED, List.of(latest)));
     }
 
     private void fetchAtTheEnd(PartitionKey key) {
@@ -103,7 +103,7 @@ class NewLeaderTest {
                 new Read.Follower(2, controller.image().brokers().get(2).epoch(), null);
         List<Read.Part> parts = List.of(new Read.Part(key, 1, 1, 1, 0, 0, 0));
         Read fetch = new Read(Isolation.LOG_END, 0, new ReadGate(0), new ByteBudget(1), parts, follower, false, false);
-        assertThat(TestNode.await(ports.bus().ask(node.shardOf(key), fetch)).results())
+        assertThat(TestNode.await(deps.bus().ask(node.shardOf(key), fetch)).results())
                 .extracting(Read.Result::error)
                 .containsExactly(Errors.NONE);
     }

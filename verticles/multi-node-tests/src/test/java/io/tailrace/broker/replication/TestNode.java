@@ -8,7 +8,7 @@ import io.tailrace.broker.log.MovePace;
 import io.tailrace.broker.log.PartitionLogVerticle;
 import io.tailrace.broker.log.ScrubRules;
 import io.tailrace.broker.log.ScrubVerticle;
-import io.tailrace.broker.log.ShardPorts;
+import io.tailrace.broker.log.ShardDependencies;
 import io.tailrace.broker.log.ShardRules;
 import io.tailrace.broker.log.SyncPriority;
 import io.tailrace.broker.peer.PeerAddress;
@@ -92,7 +92,7 @@ final class TestNode implements AutoCloseable {
         this.bus = new Bus(vertx, id, SHARDS);
         LogDirectories directories = LogDirectories.open(disk, directories(directory));
         ShardRules rules = new ShardRules(id, 64, 100, 2, 60_000, 86_400_000, replicaLagMaxMs, true);
-        ShardPorts ports = new ShardPorts(
+        ShardDependencies deps = new ShardDependencies(
                 bus,
                 controller,
                 directories,
@@ -109,7 +109,7 @@ final class TestNode implements AutoCloseable {
                 Optional.empty());
         for (int shard = 0; shard < SHARDS; shard++) {
             deployed.add(await(vertx.deployVerticle(
-                    new PartitionLogVerticle(shard, rules, ports), PartitionLogVerticle.options(shard))));
+                    new PartitionLogVerticle(shard, rules, deps), PartitionLogVerticle.options(shard))));
         }
     }
 
@@ -133,15 +133,16 @@ final class TestNode implements AutoCloseable {
     }
 
     private void join(ReplicaTransport transport, long recopyBytesPerSecond) {
-        ReplicaPorts copying = register(transport, recopyBytesPerSecond);
+        ReplicaDependencies copying = register(transport, recopyBytesPerSecond);
         deployed.add(await(vertx.deployVerticle(new ReplicaServerVerticle(copying))));
         deployed.add(await(vertx.deployVerticle(new ReplicaFetcherVerticle(copying))));
     }
 
     /** Registers the node, without copying. */
-    ReplicaPorts register(ReplicaTransport transport, long recopyBytesPerSecond) {
+    ReplicaDependencies register(ReplicaTransport transport, long recopyBytesPerSecond) {
         controller.join(id, incarnation);
-        return new ReplicaPorts(id, incarnation, bus, controller, transport, replicaLagMaxMs, recopyBytesPerSecond);
+        return new ReplicaDependencies(
+                id, incarnation, bus, controller, transport, replicaLagMaxMs, recopyBytesPerSecond);
     }
 
     Vertx vertx() {

@@ -33,7 +33,7 @@ final class DirectoryMoves {
 
     private final Vertx vertx;
     private final HostedPartitions partitions;
-    private final ShardPorts ports;
+    private final ShardDependencies deps;
     private final Runnable idleTurn;
 
     /** The thread that copies logs. All shards share it, to limit the load on the disks. */
@@ -46,10 +46,10 @@ final class DirectoryMoves {
     /**
      * @param idleTurn makes the shard write and sync its logs, at which point it can switch a log to its new directory
      */
-    DirectoryMoves(Vertx vertx, HostedPartitions partitions, ShardPorts ports, Runnable idleTurn) {
+    DirectoryMoves(Vertx vertx, HostedPartitions partitions, ShardDependencies deps, Runnable idleTurn) {
         this.vertx = vertx;
         this.partitions = partitions;
-        this.ports = ports;
+        this.deps = deps;
         this.idleTurn = idleTurn;
         this.copyThread = vertx.createSharedWorkerExecutor("tailrace-move", 1);
         moves().underWay()
@@ -107,12 +107,12 @@ final class DirectoryMoves {
             return;
         }
         long nowMs = System.currentTimeMillis();
-        long openAtMs = ports.movePace().openAtMs(ports.metadata().image(), nowMs);
+        long openAtMs = deps.movePace().openAtMs(deps.metadata().image(), nowMs);
         if (openAtMs > nowMs) {
             schedule(openAtMs - nowMs);
             return;
         }
-        CopyTicket ticket = moves().next(ports.movePace().pieceBytes());
+        CopyTicket ticket = moves().next(deps.movePace().pieceBytes());
         if (!ticket.isEmpty()) {
             copy(ticket);
         } else if (moves().isAlmostThere()) {
@@ -132,7 +132,7 @@ final class DirectoryMoves {
                         false)
                 .onComplete(done -> {
                     copying = false;
-                    ports.movePace().took(ticket.bytes(), System.currentTimeMillis());
+                    deps.movePace().took(ticket.bytes(), System.currentTimeMillis());
                     if (!stopping) {
                         moves().copied(ticket);
                         step();

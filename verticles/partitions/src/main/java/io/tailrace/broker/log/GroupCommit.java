@@ -41,7 +41,7 @@ final class GroupCommit {
     private final Followers followers;
     private final HostedPartitions partitions;
     private final ShardLog shardLog;
-    private final Surroundings services;
+    private final Dependencies services;
     private final WorkerExecutor syncThread;
     private final WorkerExecutor journalThread;
 
@@ -49,11 +49,11 @@ final class GroupCommit {
     @FunctionalInterface
     interface LogLoss {
         /** @param wasLast true if the shard has no online log left */
-        void tell(boolean wasLast);
+        void onLost(boolean wasLast);
     }
 
     /** The services outside the shard: threads for syncing, metrics, and the listener for offline logs. */
-    record Surroundings(Vertx vertx, LogMetrics meters, SyncHelpers helpers, LogLoss onLogLost) {}
+    record Dependencies(Vertx vertx, LogMetrics meters, SyncHelpers helpers, LogLoss onLogLost) {}
 
     /** The partitions that were written since the running sync began. */
     private final List<HostedPartition> written = new ArrayList<>();
@@ -80,7 +80,7 @@ final class GroupCommit {
     private Promise<Void> idle = Promise.promise();
 
     GroupCommit(
-            Surroundings services,
+            Dependencies services,
             int shard,
             TouchedPartitions touched,
             LeaderHost leaders,
@@ -286,7 +286,7 @@ final class GroupCommit {
             }
         }
         if (!failure.isRetriable()) {
-            services.onLogLost().tell(shardLog.partitions().stream().noneMatch(log -> log.isOnline()));
+            services.onLogLost().onLost(shardLog.partitions().stream().noneMatch(log -> log.isOnline()));
         }
     }
 

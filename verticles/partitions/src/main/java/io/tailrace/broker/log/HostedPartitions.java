@@ -76,7 +76,7 @@ final class HostedPartitions {
     HostedPartitions(
             int shard,
             ShardRules rules,
-            ShardPorts ports,
+            ShardDependencies deps,
             ShardLog shardLog,
             LeaderHost leaders,
             Followers followers,
@@ -84,17 +84,17 @@ final class HostedPartitions {
             LogComparisons comparisons) {
         this.nodeId = rules.nodeId();
         this.replicaLagMaxMs = rules.replicaLagMaxMs();
-        this.metadata = ports.metadata();
+        this.metadata = deps.metadata();
         this.shardLog = shardLog;
-        this.configs = new LogConfigs(ports.layers(), ports.remoteStore().isPresent());
+        this.configs = new LogConfigs(deps.layers(), deps.remoteStore().isPresent());
         this.leaders = leaders;
         this.followers = followers;
         this.reads = reads;
         this.comparisons = comparisons;
-        int shards = ports.bus().shardCount();
+        int shards = deps.bus().shardCount();
         this.roles = new ReplicaRoles(
                 nodeId,
-                ports.incarnationId(),
+                deps.incarnationId(),
                 new Logs(),
                 name -> PartitionKey.shard(name.topic(), name.partition(), shards) == shard,
                 (image, topic) -> configs.of(image, topic).replication().minInSyncReplicas());

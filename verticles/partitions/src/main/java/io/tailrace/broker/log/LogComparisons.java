@@ -126,7 +126,7 @@ final class LogComparisons {
 
     private final Vertx vertx;
     private final int nodeId;
-    private final ShardPorts ports;
+    private final ShardDependencies deps;
     private final NodeChannel<CompareLogs, CompareLogs.Reply> channel;
     private final BiConsumer<HostedPartition, ReplicaSet> lead;
     private final Runnable afterRound;
@@ -141,13 +141,13 @@ final class LogComparisons {
     LogComparisons(
             Vertx vertx,
             int nodeId,
-            ShardPorts ports,
+            ShardDependencies deps,
             NodeChannel<CompareLogs, CompareLogs.Reply> channel,
             BiConsumer<HostedPartition, ReplicaSet> lead,
             Runnable afterRound) {
         this.vertx = vertx;
         this.nodeId = nodeId;
-        this.ports = ports;
+        this.deps = deps;
         this.channel = channel;
         this.lead = lead;
         this.afterRound = afterRound;
@@ -388,11 +388,11 @@ final class LogComparisons {
     /** Sends a request to the controller. The future completes on the shard's thread. */
     private Future<ControllerReply> submit(ControllerRequest request) {
         Promise<ControllerReply> reply = ((ContextInternal) vertx.getOrCreateContext()).promise();
-        ports.controller().submit(request, REQUEST_TIMEOUT_MS).onComplete(reply);
+        deps.controller().submit(request, REQUEST_TIMEOUT_MS).onComplete(reply);
         return reply.future();
     }
 
     private long brokerEpoch() {
-        return ports.metadata().image().brokerEpoch(nodeId, ports.incarnationId());
+        return deps.metadata().image().brokerEpoch(nodeId, deps.incarnationId());
     }
 }

@@ -25,7 +25,7 @@ public final class OverloadMonitor {
 
     private static final double BUSY_CPU = 0.9;
 
-    /** A replica is named as the cause if it accounts for at least this share of the producers' waiting time. */
+    /** A replica can be named as the cause only if it accounts for at least this share of the producers' waiting time. */
     private static final double DOMINANT = 0.85;
 
     public enum Cause {

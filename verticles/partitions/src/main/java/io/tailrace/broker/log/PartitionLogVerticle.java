@@ -62,7 +62,7 @@ public final class PartitionLogVerticle extends VerticleBase {
 
     private final int shard;
     private final ShardRules rules;
-    private final ShardPorts ports;
+    private final ShardDependencies deps;
     private final ArrayDeque<Call<LogRequest<?>>> queue = new ArrayDeque<>();
     private final Replies replies = new Replies();
     private final RecentWrites recent = new RecentWrites();
@@ -95,10 +95,10 @@ public final class PartitionLogVerticle extends VerticleBase {
     private long tickId;
 
     @SuppressWarnings("NullAway.Init") // the fields of a verticle are set by start
-    public PartitionLogVerticle(int shard, ShardRules rules, ShardPorts ports) {
+    public PartitionLogVerticle(int shard, ShardRules rules, ShardDependencies deps) {
         this.shard = shard;
         this.rules = rules;
-        this.ports = ports;
+        this.deps = deps;
     }
 
     /** The options for deploying a shard. */
@@ -118,25 +118,25 @@ public final class PartitionLogVerticle extends VerticleBase {
     public Future<?> start() {
         long nowMs = System.currentTimeMillis();
         LogConfig defaults =
-                TopicConfigs.logConfig(ports.layers().apply(ports.metadata().image()), Map.of());
-        int shards = ports.bus().shardCount();
+                TopicConfigs.logConfig(deps.layers().apply(deps.metadata().image()), Map.of());
+        int shards = deps.bus().shardCount();
         helpers = new SyncHelpers(shard);
         ShardLog shardLog = ShardLog.open(
-                ports.directories(),
+                deps.directories(),
                 rules.config(shard),
                 id -> PartitionKey.shard(id.topic(), id.partition(), shards) == shard,
                 defaults,
                 nowMs);
         shardLog.openFailures().forEach(failure -> {
             LOG.error("log {} is offline", failure.partition(), failure.cause());
-            ports.onLogLost().run();
+            deps.onLogLost().run();
         });
         deadlines = new DeadlineWheel(nowMs);
         ReplicaWindows windows = new ReplicaWindows(rules.nodeId(), rules.replicaLagMaxMs());
-        PartitionReader reader = new PartitionReader(shardLog, ports.inTouch(), rules.followersServe(), windows);
+        PartitionReader reader = new PartitionReader(shardLog, deps.inTouch(), rules.followersServe(), windows);
         TouchedPartitions touched = new TouchedPartitions(recent);
-        PageLoader loader = new PageLoader(shard, new SyncPriority(ports.meters()));
-        RemoteReads remote = new RemoteReads(context, ports.remoteStore());
+        PageLoader loader = new PageLoader(shard, new SyncPriority(deps.meters()));
+        RemoteReads remote = new RemoteReads(context, deps.remoteStore());
         coldReads = new ColdReads(context, replies, reader, recent, loader, remote, new ColdReads.Shard() {
             @Override
             public @Nullable HostedPartition find(PartitionKey partition) {
@@ -149,29 +149,29 @@ public final class PartitionLogVerticle extends VerticleBase {
             }
         });
         parked = new ParkedReads(replies, deadlines, coldReads, rules.followersServe());
-        proposals = new IsrProposals(context, ports.controller(), rules.nodeId());
-        leaders = new LeaderHost(replies, deadlines, touched, parked, proposals, windows, ports.meters());
+        proposals = new IsrProposals(context, deps.controller(), rules.nodeId());
+        leaders = new LeaderHost(replies, deadlines, touched, parked, proposals, windows, deps.meters());
         reads = new Reads(replies, leaders, parked, reader, windows, rules.followersServe());
-        failures = new FailureReports(context, ports.controller(), rules.nodeId());
+        failures = new FailureReports(context, deps.controller(), rules.nodeId());
         FollowerPages pages = new FollowerPages(LinuxCalls::releasePages, rules.followersServe());
         followers = new Followers(replies, touched, parked, pages, new FollowerWindow(rules.nodeId()));
         NodeChannel<CompareLogs, CompareLogs.Reply> replicas = NodeChannel.withBuffers(
-                vertx, ports.metadata(), Addresses::replicas, CompareLogs.class, CompareLogs.Reply.class);
+                vertx, deps.metadata(), Addresses::replicas, CompareLogs.class, CompareLogs.Reply.class);
         comparisons = new LogComparisons(
                 vertx,
                 rules.nodeId(),
-                ports,
+                deps,
                 replicas,
                 (partition, set) -> partitions.leadAfterComparison(partition, set, System.currentTimeMillis()),
                 () -> endTurn(System.currentTimeMillis()));
-        partitions = new HostedPartitions(shard, rules, ports, shardLog, leaders, followers, parked, comparisons);
-        backPressure = new BackPressure(windows, leaders, partitions, ports.meters());
+        partitions = new HostedPartitions(shard, rules, deps, shardLog, leaders, followers, parked, comparisons);
+        backPressure = new BackPressure(windows, leaders, partitions, deps.meters());
         cleanables = new Cleanables(partitions);
-        lookups = new Lookups(partitions, ports.directories());
+        lookups = new Lookups(partitions, deps.directories());
         offsets = new OffsetLookups(coldReads, deadlines, partitions, lookups);
-        deletions = new Deletions(replies, deadlines, leaders, ports.controller());
+        deletions = new Deletions(replies, deadlines, leaders, deps.controller());
         commit = new GroupCommit(
-                new GroupCommit.Surroundings(vertx, ports.meters(), helpers, this::onLogLost),
+                new GroupCommit.Dependencies(vertx, deps.meters(), helpers, this::onLogLost),
                 shard,
                 touched,
                 leaders,
@@ -179,38 +179,38 @@ public final class PartitionLogVerticle extends VerticleBase {
                 followers,
                 partitions);
         housekeeping =
-                new Housekeeping(vertx, partitions, coldReads, ports.onLogLost(), rules.retentionCheckMs(), nowMs);
-        moves = new DirectoryMoves(vertx, partitions, ports, this::idleTurn);
+                new Housekeeping(vertx, partitions, coldReads, deps.onLogLost(), rules.retentionCheckMs(), nowMs);
+        moves = new DirectoryMoves(vertx, partitions, deps, this::idleTurn);
         recent.tick(nowMs);
         tickId = Metronome.setPeriodic(vertx, Housekeeping.CLEAN_UP_MS, () -> {
             housekeeping.tick(context, System.currentTimeMillis());
             partitions.tick(System.currentTimeMillis());
             recent.tick(System.currentTimeMillis());
-            ports.meters().tick();
+            deps.meters().tick();
             idleTurn();
             moves.step();
             failures.check(partitions);
         });
-        ports.metadata().onChange(image -> {
+        deps.metadata().onChange(image -> {
             if (!stopping) {
                 context.runOnContext(applied -> scheduleImage());
             }
         });
         partitions.onImage(nowMs);
         idleTurn();
-        consumer = ports.bus().serveLog(shard, this::enqueue);
+        consumer = deps.bus().serveLog(shard, this::enqueue);
         if (shard == 0) {
-            otherNodes = replicas.serve(rules.nodeId(), request -> ComparedLogs.askShards(ports.bus(), request));
+            otherNodes = replicas.serve(rules.nodeId(), request -> ComparedLogs.askShards(deps.bus(), request));
         }
         return consumer.completion();
     }
 
     /** Reports an offline log to the controller at once, so that another node becomes its leader. */
     private void onLogLost(boolean wasLast) {
-        ports.onLogLost().run();
+        deps.onLogLost().run();
         failures.check(partitions);
         if (wasLast) {
-            ports.onBroken().accept(new IllegalStateException("no log directory is left"));
+            deps.onBroken().accept(new IllegalStateException("no log directory is left"));
         }
     }
 
@@ -267,7 +267,7 @@ public final class PartitionLogVerticle extends VerticleBase {
                         call.request().getClass().getSimpleName(),
                         bug);
                 replies.fail(call, bug);
-                ports.onBroken().accept(bug);
+                deps.onBroken().accept(bug);
             }
         }
         endTurn(nowMs);

@@ -23,7 +23,7 @@ final class TieredLogs {
 
     /**
      * The maximum number of aborted transactions in one object that is uploaded to the remote store, because readers
-     * keep that list in memory. If an object would have more, fewer batches are put into it.
+     * keep that list in memory. If an object would have more, fewer batches are put into it, down to 256 KiB.
      */
     private static final int MAX_ABORTED = 4_096;
 

@@ -34,7 +34,7 @@ final class LeaderFetcher {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderFetcher.class);
 
     /**
-     * How long the leader may hold a fetch while it has no new records, like Kafka's {@code replica.fetch.wait.max.ms}.
+     * How long the leader may hold the fetch that follows a response with records, like Kafka's {@code replica.fetch.wait.max.ms}.
      * After the last record, a follower may wait this long to learn the new high watermark.
      */
     private static final int MAX_WAIT_MS = 500;
@@ -69,7 +69,7 @@ final class LeaderFetcher {
     }
 
     private final Vertx vertx;
-    private final ReplicaPorts ports;
+    private final ReplicaDependencies deps;
     private final int leaderId;
     private final CopyPace pace;
     private final MovePieces pieces;
@@ -87,11 +87,11 @@ final class LeaderFetcher {
     private Runnable held = NO_RESPONSE;
 
     /** @param pace shared by the fetchers of this node, all on one context */
-    LeaderFetcher(Vertx vertx, ReplicaPorts ports, int leaderId, CopyPace pace) {
+    LeaderFetcher(Vertx vertx, ReplicaDependencies deps, int leaderId, CopyPace pace) {
         this.pace = pace;
         this.pieces = new MovePieces(pace);
         this.vertx = vertx;
-        this.ports = ports;
+        this.deps = deps;
         this.leaderId = leaderId;
     }
 
@@ -106,7 +106,7 @@ final class LeaderFetcher {
             case WITH_LEADER -> {
                 if (!wokenUp) {
                     wokenUp = true;
-                    ports.transport().release(leaderId, new ReplicaMessage.Release(ports.nodeId()));
+                    deps.transport().release(leaderId, new ReplicaMessage.Release(deps.nodeId()));
                 }
             }
             case STOPPED -> {}
@@ -129,20 +129,20 @@ final class LeaderFetcher {
         if (unanswered != CopySession.Unanswered.PARKED) {
             pieces.forget();
         }
-        int shardCount = ports.bus().shardCount();
+        int shardCount = deps.bus().shardCount();
         List<List<FollowerTurn.Answer>> byShard = new ArrayList<>();
         for (int shard = 0; shard < shardCount; shard++) {
             byShard.add(new ArrayList<>());
         }
         long bytes = 0;
         for (FollowerTurn.Answer answer : answers) {
-            byShard.get(ports.bus().shardOf(answer.partition())).add(answer);
+            byShard.get(deps.bus().shardOf(answer.partition())).add(answer);
             bytes += answer.records().remaining();
         }
         boolean pipelined = bytes >= FollowerWindow.MIN_PIPELINED_BYTES;
         List<Future<FollowerTurn.Reply>> turns = new ArrayList<>();
         for (int shard = 0; shard < shardCount; shard++) {
-            turns.add(ports.bus()
+            turns.add(deps.bus()
                     .ask(shard, new FollowerTurn(leaderId, byShard.get(shard), unanswered, pipelined))
                     .otherwise(lost -> new FollowerTurn.Reply(List.of(), System.currentTimeMillis() + MAX_WAIT_MS, 0)));
         }
@@ -173,7 +173,7 @@ final class LeaderFetcher {
             hasParked |= reply.parked() > 0;
         }
         long nowMs = System.currentTimeMillis();
-        pace.follow(ports.metadata().image(), nowMs);
+        pace.follow(deps.metadata().image(), nowMs);
         List<FollowerTurn.Position> selected = pieces.select(positions, nowMs);
         retryAtMs = Math.min(retryAtMs, pieces.dueAtMs(nowMs));
         if (!selected.isEmpty() || hasParked) {
@@ -235,8 +235,8 @@ final class LeaderFetcher {
         wokenUp = false;
         int waitMs = (int) Math.min(waitMs(positions), untilRetryMs);
         ReplicaMessage.Fetch request = new ReplicaMessage.Fetch(
-                ports.nodeId(),
-                ports.brokerEpoch(),
+                deps.nodeId(),
+                deps.brokerEpoch(),
                 waitMs,
                 pieces.isUnderWay() ? pieces.maxBytes() : pace.maxResponseBytes(positions),
                 session.next(System.currentTimeMillis()),
@@ -247,7 +247,7 @@ final class LeaderFetcher {
                                 it.position(),
                                 it.highWatermark()))
                         .toList());
-        ports.transport().fetch(leaderId, request, waitMs + SILENCE_TIMEOUT_MS).onComplete(done -> {
+        deps.transport().fetch(leaderId, request, waitMs + SILENCE_TIMEOUT_MS).onComplete(done -> {
             CopySession.Outcome outcome = CopySession.Outcome.NONE;
             List<FollowerTurn.Answer> answers = new ArrayList<>();
             idle = false;
@@ -279,7 +279,7 @@ final class LeaderFetcher {
             return 0;
         }
         long maxWaitMs = idle ? Math.max(IDLE_WAIT_MS, positions.size() / PARTITIONS_PER_MS) : MAX_WAIT_MS;
-        return Math.max(1, Math.min(maxWaitMs, ports.replicaLagMaxMs() / 4));
+        return Math.max(1, Math.min(maxWaitMs, deps.replicaLagMaxMs() / 4));
     }
 
     /**
@@ -287,7 +287,7 @@ final class LeaderFetcher {
      * {@code replica.lag.time.max.ms}, so that this node notices a lost response before it is removed from the ISR.
      */
     private long quietWaitMs() {
-        return Metronome.untilNextMs(Math.max(1, Math.min(QUIET_WAIT_MS, ports.replicaLagMaxMs() / 2)));
+        return Metronome.untilNextMs(Math.max(1, Math.min(QUIET_WAIT_MS, deps.replicaLagMaxMs() / 2)));
     }
 
     private static boolean isEmptyResponse(ReplicaMessage.Fetched fetched) {
@@ -316,7 +316,7 @@ final class LeaderFetcher {
             }
             return fetched.outcome();
         }
-        ClusterImage image = ports.metadata().image();
+        ClusterImage image = deps.metadata().image();
         for (int i = 0; i < results.size(); i++) {
             ReplicaMessage.Part part = fetched.parts().get(i);
             ReplicaMessage.Result result = results.get(i);

@@ -13,7 +13,7 @@ import java.util.Map;
  */
 public final class ReplicaFetcherVerticle extends VerticleBase {
 
-    private final ReplicaPorts ports;
+    private final ReplicaDependencies deps;
     private final CopyPace pace;
     private final LeaderChanges leaderChanges;
     private final Map<Integer, LeaderFetcher> fetchers = new HashMap<>();
@@ -21,16 +21,16 @@ public final class ReplicaFetcherVerticle extends VerticleBase {
     private boolean imageScheduled;
     private volatile boolean stopping;
 
-    public ReplicaFetcherVerticle(ReplicaPorts ports) {
-        this.ports = ports;
-        this.leaderChanges = new LeaderChanges(ports.nodeId());
+    public ReplicaFetcherVerticle(ReplicaDependencies deps) {
+        this.deps = deps;
+        this.leaderChanges = new LeaderChanges(deps.nodeId());
         this.pace = new CopyPace(
-                ports.nodeId(), ports.recopyBytesPerSecond(), ports.moveBytesPerSecond(), System.currentTimeMillis());
+                deps.nodeId(), deps.recopyBytesPerSecond(), deps.moveBytesPerSecond(), System.currentTimeMillis());
     }
 
     @Override
     public Future<?> start() {
-        ports.metadata().onChange(image -> {
+        deps.metadata().onChange(image -> {
             if (!stopping) {
                 context.runOnContext(changed -> scheduleImage());
             }
@@ -54,11 +54,11 @@ public final class ReplicaFetcherVerticle extends VerticleBase {
     }
 
     private void onImage() {
-        if (stopping || ports.brokerEpoch() < 0) {
+        if (stopping || deps.brokerEpoch() < 0) {
             return;
         }
-        for (int leader : leaderChanges.since(ports.metadata().image())) {
-            fetchers.computeIfAbsent(leader, node -> new LeaderFetcher(vertx, ports, node, pace))
+        for (int leader : leaderChanges.since(deps.metadata().image())) {
+            fetchers.computeIfAbsent(leader, node -> new LeaderFetcher(vertx, deps, node, pace))
                     .wakeUp();
         }
     }

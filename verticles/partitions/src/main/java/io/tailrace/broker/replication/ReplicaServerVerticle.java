@@ -56,7 +56,7 @@ public final class ReplicaServerVerticle extends VerticleBase {
     private static final ReplicaMessage.Fetched UNKNOWN_SESSION =
             new ReplicaMessage.Fetched(CopySession.Outcome.UNKNOWN, List.of(), List.of());
 
-    private final ReplicaPorts ports;
+    private final ReplicaDependencies deps;
     private final Map<Integer, FetchExchange> waiting = new HashMap<>();
     private final PendingAnswers pending = new PendingAnswers();
     private ReplicaTransport.Service service = () -> Future.succeededFuture();
@@ -64,28 +64,28 @@ public final class ReplicaServerVerticle extends VerticleBase {
     private final ReplicationThrottle throttle;
 
     @SuppressWarnings("NullAway.Init") // set by start
-    public ReplicaServerVerticle(ReplicaPorts ports) {
-        this.ports = ports;
-        this.throttle = new ReplicationThrottle(ReplicationThrottle.Side.LEADER, ports.nodeId());
+    public ReplicaServerVerticle(ReplicaDependencies deps) {
+        this.deps = deps;
+        this.throttle = new ReplicationThrottle(ReplicationThrottle.Side.LEADER, deps.nodeId());
     }
 
     @Override
     public Future<?> start() {
         reader = vertx.createSharedWorkerExecutor("tailrace-replica", 1);
-        return ports.transport()
-                .serve(ports.nodeId(), this::onFetch, this::onRelease)
+        return deps.transport()
+                .serve(deps.nodeId(), this::onFetch, this::onRelease)
                 .onSuccess(reachable -> service = reachable);
     }
 
     private Future<ReplicaTransport.Answer> onFetch(ReplicaMessage.Fetch fetch) {
-        ClusterImage image = ports.metadata().image();
+        ClusterImage image = deps.metadata().image();
         long nowMs = System.currentTimeMillis();
         throttle.follow(image, nowMs);
         boolean[] throttled = throttled(fetch, image);
         long openAtMs = throttle.openAtMs(nowMs);
         long deadlineMs = nowMs + Math.max(0, fetch.maxWaitMs());
         FetchExchange exchange = new FetchExchange(
-                ports.bus(),
+                deps.bus(),
                 Isolation.LOG_END,
                 throttled.length == 0 || openAtMs == nowMs ? deadlineMs : Math.min(deadlineMs, openAtMs),
                 Math.min(fetch.maxBytes(), MAX_BYTES),
@@ -149,7 +149,7 @@ public final class ReplicaServerVerticle extends VerticleBase {
         if (!throttle.isLimited()) {
             return;
         }
-        ClusterImage image = ports.metadata().image();
+        ClusterImage image = deps.metadata().image();
         long bytes = 0;
         for (int i = 0; i < parts.size(); i++) {
             ReplicaMessage.Part part = parts.get(i);
@@ -266,9 +266,9 @@ public final class ReplicaServerVerticle extends VerticleBase {
 
     /** Notifies the shard, so that this node stops leading with a corrupt log as soon as possible. */
     private void foundCorrupt(ReplicaMessage.Part part) {
-        ports.metadata().image().topic(part.topicId()).ifPresent(topic -> {
+        deps.metadata().image().topic(part.topicId()).ifPresent(topic -> {
             PartitionKey key = PartitionKey.of(topic, part.partition());
-            pending.await(ports.bus().ask(ports.bus().shardOf(key), new FoundCorrupt(key)))
+            pending.await(deps.bus().ask(deps.bus().shardOf(key), new FoundCorrupt(key)))
                     .onFailure(lost -> LOG.warn("topicId={}: could not notify the shard", part.topicId(), lost));
         });
     }

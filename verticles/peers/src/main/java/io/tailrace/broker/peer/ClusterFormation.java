@@ -72,7 +72,8 @@ public final class ClusterFormation {
     public record Identity(Optional<String> clusterId, boolean begins) {}
 
     /** A node's response to a greeting. */
-    private record Reply(Optional<NodeSeat> seat, String clusterId, boolean consents, int founders, int leaderId) {}
+    private record Reply(
+            Optional<NodeEndpoints> endpoints, String clusterId, boolean consents, int founders, int leaderId) {}
 
     /**
      * The responses to one round of greetings.
@@ -85,12 +86,12 @@ public final class ClusterFormation {
 
     private final Vertx vertx;
     private final PeerVerticle peers;
-    private final NodeSeat self;
+    private final NodeEndpoints self;
     private final PeerNames names;
     private final ForeignNodes foreign;
     private final FormationVote vote;
     private final Map<Integer, PeerAddress> found = new ConcurrentHashMap<>();
-    private volatile Consumer<NodeSeat> greeting = nobody -> {};
+    private volatile Consumer<NodeEndpoints> greeting = nobody -> {};
     private volatile String clusterId = "";
     private volatile @Nullable Supplier<QuorumView> quorum;
     private volatile @Nullable Admission admission;
@@ -115,11 +116,12 @@ public final class ClusterFormation {
      * @param addresses the configured addresses of all nodes; its own may be among them, and a name may stand for many
      * @param nodes how many there are when a cluster begins; 0 for as many as there are addresses in the list
      */
-    public ClusterFormation(Vertx vertx, PeerVerticle peers, NodeSeat self, List<PeerAddress> addresses, int nodes) {
+    public ClusterFormation(
+            Vertx vertx, PeerVerticle peers, NodeEndpoints self, List<PeerAddress> addresses, int nodes) {
         this(vertx, peers, self, new PeerNames(vertx, addresses, InetAddress::getAllByName), nodes);
     }
 
-    ClusterFormation(Vertx vertx, PeerVerticle peers, NodeSeat self, PeerNames names, int nodes) {
+    ClusterFormation(Vertx vertx, PeerVerticle peers, NodeEndpoints self, PeerNames names, int nodes) {
         this.vertx = vertx;
         this.peers = peers;
         this.self = self;
@@ -131,7 +133,7 @@ public final class ClusterFormation {
     }
 
     /** @param listener called on an event loop for each node that greets this one or answers its greeting */
-    public void onGreeting(Consumer<NodeSeat> listener) {
+    public void onGreeting(Consumer<NodeEndpoints> listener) {
         greeting = listener;
     }
 
@@ -236,12 +238,12 @@ public final class ClusterFormation {
     private List<Response> responses(Replies replies) {
         Map<Integer, Response> byNode = new LinkedHashMap<>();
         for (Reply reply : replies.byAddress().values()) {
-            reply.seat()
-                    .filter(seat ->
-                            seat.nodeId() != self.nodeId() || !reply.clusterId().isEmpty())
-                    .ifPresent(seat -> byNode.merge(
-                            seat.nodeId(),
-                            new Response(seat.nodeId(), reply.clusterId(), reply.consents(), reply.founders()),
+            reply.endpoints()
+                    .filter(endpoints -> endpoints.nodeId() != self.nodeId()
+                            || !reply.clusterId().isEmpty())
+                    .ifPresent(endpoints -> byNode.merge(
+                            endpoints.nodeId(),
+                            new Response(endpoints.nodeId(), reply.clusterId(), reply.consents(), reply.founders()),
                             (one, other) -> one.consents() || !one.clusterId().isEmpty() ? one : other));
         }
         return List.copyOf(byNode.values());
@@ -262,7 +264,7 @@ public final class ClusterFormation {
         JsonObject reply = json(bytes);
         remember(reply);
         return new Reply(
-                NodeSeat.of(reply),
+                NodeEndpoints.of(reply),
                 reply.getString("clusterId", ""),
                 Boolean.TRUE.equals(reply.getBoolean("consent")),
                 Objects.requireNonNullElse(reply.getInteger("founders"), 0),
@@ -279,10 +281,12 @@ public final class ClusterFormation {
             spared = 0;
             return;
         }
-        NodeSeat.of(message).filter(seat -> seat.nodeId() != self.nodeId()).ifPresent(seat -> {
-            found.put(seat.nodeId(), seat.address());
-            greeting.accept(seat);
-        });
+        NodeEndpoints.of(message)
+                .filter(endpoints -> endpoints.nodeId() != self.nodeId())
+                .ifPresent(endpoints -> {
+                    found.put(endpoints.nodeId(), endpoints.address());
+                    greeting.accept(endpoints);
+                });
     }
 
     private static JsonObject json(Buffer bytes) {
@@ -428,8 +432,9 @@ public final class ClusterFormation {
                 .flatMap(Collection::stream)
                 .flatMap(address -> Optional.ofNullable(replies.byAddress().get(address)).stream())
                 .filter(it -> isForeign(it.clusterId()))
-                .flatMap(it -> it.seat().stream()
-                        .map(seat -> new ForeignNodes.Node(seat.nodeId(), it.clusterId(), it.leaderId() >= 0)))
+                .flatMap(it -> it.endpoints().stream()
+                        .map(endpoints ->
+                                new ForeignNodes.Node(endpoints.nodeId(), it.clusterId(), it.leaderId() >= 0)))
                 .distinct()
                 .toList();
     }

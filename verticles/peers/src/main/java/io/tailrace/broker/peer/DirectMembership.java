@@ -17,6 +17,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.VertxException;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
+import io.vertx.core.net.NetSocket;
 import io.vertx.core.shareddata.AsyncMap;
 import io.vertx.core.shareddata.Counter;
 import io.vertx.core.shareddata.Lock;
@@ -40,7 +41,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the event bus find nodes by what each node announces ({@link NodeSeat}), without shared state. Addresses name nodes ({@link
+ * Lets the event bus find nodes by what each node announces ({@link NodeEndpoints}), without shared state. Addresses name nodes ({@link
  * Addresses}), so a look-up stays in memory.
  *
  * <p>Nodes announce themselves twice. They greet each other at the cluster port as soon as both run, and the bus works from then on. They also
@@ -69,11 +70,11 @@ public final class DirectMembership implements ClusterManager {
     private static final int PROBE_TIMEOUT_MS = 10_000;
     private static final long PROBE_INTERVAL_MS = 5_000;
 
-    private final NodeSeat own;
+    private final NodeEndpoints own;
     private final Supplier<Config> config;
     private final NodeTls tls;
     private final OlderNodes older;
-    private final Map<Integer, NodeSeat> seats = new ConcurrentHashMap<>();
+    private final Map<Integer, NodeEndpoints> endpointsByNode = new ConcurrentHashMap<>();
 
     /** The bus ids of nodes that Hazelcast has removed, and whose cluster port still accepts connections. */
     private final Set<String> suspects = ConcurrentHashMap.newKeySet();
@@ -88,16 +89,16 @@ public final class DirectMembership implements ClusterManager {
      * @param own this node's identity and advertised address
      * @param config returns the Hazelcast configuration; called for each join
      */
-    public DirectMembership(NodeSeat own, Supplier<Config> config, NodeTls tls, OlderNodes older) {
+    public DirectMembership(NodeEndpoints own, Supplier<Config> config, NodeTls tls, OlderNodes older) {
         this.own = own;
         this.config = config;
         this.tls = tls;
         this.older = older;
-        seats.put(own.nodeId(), own);
+        endpointsByNode.put(own.nodeId(), own);
     }
 
     /** Returns the identity and address that this node announces. */
-    public NodeSeat seat() {
+    public NodeEndpoints endpoints() {
         return own;
     }
 
@@ -146,7 +147,7 @@ public final class DirectMembership implements ClusterManager {
         }
         suspects.remove(busId);
         int at = value.indexOf('@');
-        met(new NodeSeat(
+        met(new NodeEndpoints(
                 Integer.parseInt(value.substring(0, at)),
                 PeerAddress.parse(value.substring(at + 1)),
                 busId,
@@ -154,50 +155,56 @@ public final class DirectMembership implements ClusterManager {
     }
 
     /** Registers a node that sent a greeting, or responded to one. Thread-safe. */
-    public void greeted(NodeSeat seat) {
-        if (seat.busId().isEmpty()) {
+    public void greeted(NodeEndpoints endpoints) {
+        if (endpoints.busId().isEmpty()) {
             begin(); // a node of an earlier release, which only Hazelcast can find
         } else {
-            met(seat);
+            met(endpoints);
         }
     }
 
-    private synchronized void met(NodeSeat seat) {
-        if (seat.nodeId() == own.nodeId()) {
+    private synchronized void met(NodeEndpoints endpoints) {
+        if (endpoints.nodeId() == own.nodeId()) {
             return;
         }
-        older.member(seat.nodeId(), seat.address().membership());
-        if (!seat.equals(seats.put(seat.nodeId(), seat))) {
-            moved(seat.nodeId(), registrations(seat));
+        older.member(endpoints.nodeId(), endpoints.address().membership());
+        if (!endpoints.equals(endpointsByNode.put(endpoints.nodeId(), endpoints))) {
+            moved(endpoints.nodeId(), registrations(endpoints));
         }
     }
 
     /** Hazelcast also removes members that run, as when only its own port is blocked. So the cluster port decides. */
     private void lost(String busId) {
-        for (NodeSeat seat : seats.values()) {
-            if (seat.nodeId() != own.nodeId() && seat.busId().equals(busId) && suspects.add(busId)) {
-                probe(seat);
+        for (NodeEndpoints endpoints : endpointsByNode.values()) {
+            if (endpoints.nodeId() != own.nodeId() && endpoints.busId().equals(busId) && suspects.add(busId)) {
+                probe(endpoints);
             }
         }
     }
 
     /** Repeats until the node is a member again, has been replaced, or accepts no connection. */
-    private void probe(NodeSeat seat) {
+    private void probe(NodeEndpoints endpoints) {
         Vertx current = vertx;
-        if (current == null || !active || !suspects.contains(seat.busId()) || !seat.equals(seats.get(seat.nodeId()))) {
-            suspects.remove(seat.busId());
+        if (current == null
+                || !active
+                || !suspects.contains(endpoints.busId())
+                || !endpoints.equals(endpointsByNode.get(endpoints.nodeId()))) {
+            suspects.remove(endpoints.busId());
             return;
         }
         NetClient client = current.createNetClient(new NetClientOptions().setConnectTimeout(PROBE_TIMEOUT_MS));
-        client.connect(seat.address().port(), seat.address().host())
+        // While Vert.x closes, connect throws instead of returning a failure.
+        Future.<NetSocket>future(opened -> client.connect(
+                                endpoints.address().port(), endpoints.address().host())
+                        .onComplete(opened))
                 .eventually(client::close)
-                .onSuccess(closed -> current.setTimer(PROBE_INTERVAL_MS, due -> probe(seat)))
-                .onFailure(unreachable -> forget(seat));
+                .onSuccess(closed -> current.setTimer(PROBE_INTERVAL_MS, due -> probe(endpoints)))
+                .onFailure(unreachable -> forget(endpoints));
     }
 
-    private synchronized void forget(NodeSeat seat) {
-        if (suspects.remove(seat.busId()) && seats.remove(seat.nodeId(), seat)) {
-            moved(seat.nodeId(), List.of());
+    private synchronized void forget(NodeEndpoints endpoints) {
+        if (suspects.remove(endpoints.busId()) && endpointsByNode.remove(endpoints.nodeId(), endpoints)) {
+            moved(endpoints.nodeId(), List.of());
         }
     }
 
@@ -211,23 +218,24 @@ public final class DirectMembership implements ClusterManager {
         }
     }
 
-    private static List<RegistrationInfo> registrations(NodeSeat seat) {
-        return List.of(new RegistrationInfo(seat.busId(), 0, false));
+    private static List<RegistrationInfo> registrations(NodeEndpoints endpoints) {
+        return List.of(new RegistrationInfo(endpoints.busId(), 0, false));
     }
 
-    private static NodeInfo bus(NodeSeat seat) {
-        return new NodeInfo(seat.address().host(), seat.address().busPort(), null);
+    private static NodeInfo bus(NodeEndpoints endpoints) {
+        return new NodeInfo(endpoints.address().host(), endpoints.address().busPort(), null);
     }
 
     /** Returns true if the address is the event bus of a node that uses TLS. Thread-safe. */
     public boolean isEncryptedBus(InetSocketAddress to) {
-        List<NodeSeat> there = seats.values().stream()
-                .filter(seat -> seat.address().busPort() == to.getPort())
+        List<NodeEndpoints> there = endpointsByNode.values().stream()
+                .filter(endpoints -> endpoints.address().busPort() == to.getPort())
                 .toList();
-        return there.stream().allMatch(NodeSeat::encrypts)
+        return there.stream().allMatch(NodeEndpoints::encrypts)
                 ? !there.isEmpty()
                 : there.stream()
-                        .anyMatch(seat -> seat.encrypts() && isAt(seat.address().host(), to));
+                        .anyMatch(endpoints ->
+                                endpoints.encrypts() && isAt(endpoints.address().host(), to));
     }
 
     private static boolean isAt(String host, InetSocketAddress to) {
@@ -237,7 +245,7 @@ public final class DirectMembership implements ClusterManager {
 
     /** Returns the cluster port of a node, or empty if the node is unknown. Thread-safe. */
     public Optional<PeerAddress> addressOf(int nodeId) {
-        return Optional.ofNullable(seats.get(nodeId)).map(NodeSeat::address);
+        return Optional.ofNullable(endpointsByNode.get(nodeId)).map(NodeEndpoints::address);
     }
 
     @Override
@@ -269,7 +277,7 @@ public final class DirectMembership implements ClusterManager {
 
     @Override
     public List<String> getNodes() {
-        return seats.values().stream().map(NodeSeat::busId).toList();
+        return endpointsByNode.values().stream().map(NodeEndpoints::busId).toList();
     }
 
     @Override
@@ -283,8 +291,8 @@ public final class DirectMembership implements ClusterManager {
     @Override
     public void getRegistrations(String address, Completable<List<RegistrationInfo>> promise) {
         OptionalInt node = Addresses.nodeOf(address);
-        NodeSeat seat = node.isPresent() ? seats.get(node.getAsInt()) : null;
-        promise.succeed(seat == null ? List.of() : registrations(seat));
+        NodeEndpoints endpoints = node.isPresent() ? endpointsByNode.get(node.getAsInt()) : null;
+        promise.succeed(endpoints == null ? List.of() : registrations(endpoints));
     }
 
     /** An address contains its node id, so registrations need not be stored. */
@@ -312,9 +320,9 @@ public final class DirectMembership implements ClusterManager {
 
     @Override
     public void getNodeInfo(String busId, Completable<NodeInfo> promise) {
-        for (NodeSeat seat : seats.values()) {
-            if (seat.busId().equals(busId)) {
-                promise.succeed(bus(seat));
+        for (NodeEndpoints endpoints : endpointsByNode.values()) {
+            if (endpoints.busId().equals(busId)) {
+                promise.succeed(bus(endpoints));
                 return;
             }
         }

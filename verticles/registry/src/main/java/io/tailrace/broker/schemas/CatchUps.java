@@ -37,14 +37,14 @@ final class CatchUps {
 
     private record Outage(int leaderEpoch, long sinceNs) {}
 
-    private final RegistryPorts ports;
+    private final RegistryDependencies deps;
     private final SchemaTail tail;
     private boolean isRunning;
     private @Nullable Promise<Void> next;
     private @Nullable Outage outage;
 
-    CatchUps(RegistryPorts ports, SchemaTail tail) {
-        this.ports = ports;
+    CatchUps(RegistryDependencies deps, SchemaTail tail) {
+        this.deps = deps;
         this.tail = tail;
     }
 
@@ -64,7 +64,7 @@ final class CatchUps {
     /** As {@link #catchUp}, but a loaded state is good enough while the leader is unreachable. */
     Future<Void> refresh() {
         boolean isCutOff = outage != null
-                && outage.leaderEpoch() == ports.leaderEpoch()
+                && outage.leaderEpoch() == deps.leaderEpoch()
                 && System.nanoTime() - outage.sinceNs() < OUTAGE_NS;
         Future<Void> tried =
                 catchUp().recover(failure -> tail.isLoaded() ? Future.succeededFuture() : Future.failedFuture(failure));
@@ -78,7 +78,7 @@ final class CatchUps {
         if (round == null) {
             return;
         }
-        int leaderEpoch = ports.leaderEpoch();
+        int leaderEpoch = deps.leaderEpoch();
         long timeoutMs = tail.isLoaded() ? TIMEOUT_MS : LOAD_TIMEOUT_MS;
         endOffset(Deadline.after(timeoutMs))
                 .timeout(timeoutMs, TimeUnit.MILLISECONDS)
@@ -94,11 +94,11 @@ final class CatchUps {
 
     private Future<Long> endOffset(Deadline deadline) {
         return Retry.until(
-                        ports.vertx(),
+                        deps.vertx(),
                         deadline,
                         BACKOFF,
                         found -> found.succeeded() && found.result().error() != Errors.NONE,
-                        retries -> ports.offset(tail.partition(), ListOffsetsRequest.LATEST_TIMESTAMP))
+                        retries -> deps.offset(tail.partition(), ListOffsetsRequest.LATEST_TIMESTAMP))
                 .compose(found -> found.error() == Errors.NONE
                         ? Future.succeededFuture(found.offset())
                         : Future.failedFuture(found.error().name()));

@@ -32,30 +32,30 @@ final class LeaderCalls {
     private static final Backoff BACKOFF = Backoff.fixed(100);
     private static final long REPLY_MS = SchemaWriter.TIMEOUT_MS + 2_000;
 
-    private final RegistryPorts ports;
+    private final RegistryDependencies deps;
     private final Function<RegistryRequest, Future<WriteOutcome>> local;
     private final NodeChannel<RegistryRequest, WriteOutcome> channel;
 
     /** @param local handles a request when this node is the leader */
-    LeaderCalls(RegistryPorts ports, Function<RegistryRequest, Future<WriteOutcome>> local) {
-        this.ports = ports;
+    LeaderCalls(RegistryDependencies deps, Function<RegistryRequest, Future<WriteOutcome>> local) {
+        this.deps = deps;
         this.local = local;
         this.channel = NodeChannel.withBuffers(
-                ports.vertx(), ports.metadata(), Addresses::schemas, RegistryRequest.class, WriteOutcome.class);
+                deps.vertx(), deps.metadata(), Addresses::schemas, RegistryRequest.class, WriteOutcome.class);
     }
 
     /** Starts handling the write requests that other nodes forward to this one. */
     MessageConsumer<?> serve() {
-        return channel.serve(ports.nodeId(), request -> local.apply(request).otherwise(bug -> {
+        return channel.serve(deps.nodeId(), request -> local.apply(request).otherwise(bug -> {
             LOG.error("a forwarded request to the schema registry failed", bug);
-            return WriteOutcome.failed(RegistryError.INTERNAL, "See the log of node " + ports.nodeId(), false);
+            return WriteOutcome.failed(RegistryError.INTERNAL, "See the log of node " + deps.nodeId(), false);
         }));
     }
 
     /** Returns the leader's outcome, or the last error when no time is left to retry. */
     Future<WriteOutcome> send(RegistryRequest request, long deadlineMs) {
         return Retry.until(
-                ports.vertx(),
+                deps.vertx(),
                 Deadline.after(deadlineMs - System.currentTimeMillis()),
                 BACKOFF,
                 outcome -> outcome.succeeded() && outcome.result().mayRetry(),
@@ -69,12 +69,12 @@ final class LeaderCalls {
     }
 
     private Future<WriteOutcome> attempt(RegistryRequest request) {
-        int leader = leader(ports.metadata().image());
+        int leader = leader(deps.metadata().image());
         if (leader == PartitionImage.NO_LEADER) {
             return Future.succeededFuture(
                     WriteOutcome.failed(RegistryError.NO_LEADER, RegistryRecord.TOPIC + " has no leader", true));
         }
-        return leader == ports.nodeId() ? local.apply(request) : forward(leader, request);
+        return leader == deps.nodeId() ? local.apply(request) : forward(leader, request);
     }
 
     private Future<WriteOutcome> forward(int leader, RegistryRequest request) {

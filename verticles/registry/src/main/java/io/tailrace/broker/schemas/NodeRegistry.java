@@ -40,31 +40,31 @@ public final class NodeRegistry implements SchemaRegistry {
 
     private static final RegistryState NO_SCHEMAS = new RegistryState();
 
-    private final RegistryPorts ports;
+    private final RegistryDependencies deps;
     private final boolean isEnabled;
     private final ContextInternal context;
     private final RegistryWorkers workers;
     private final RegistryHost host;
     private final AtomicReference<@Nullable TopicImage> lastTopic = new AtomicReference<>();
 
-    public NodeRegistry(RegistryPorts ports, boolean isEnabled) {
-        this.ports = ports;
+    public NodeRegistry(RegistryDependencies deps, boolean isEnabled) {
+        this.deps = deps;
         this.isEnabled = isEnabled;
-        this.context = ((VertxInternal) ports.vertx()).createEventLoopContext();
-        this.workers = new RegistryWorkers(ports);
-        this.host = new RegistryHost(ports, workers);
+        this.context = ((VertxInternal) deps.vertx()).createEventLoopContext();
+        this.workers = new RegistryWorkers(deps);
+        this.host = new RegistryHost(deps, workers);
     }
 
     /** Starts reading {@code _schemas}, now or as soon as the topic is created. */
     public void start() {
         if (isEnabled) {
-            ports.metadata().onChange(image -> checkTopic());
+            deps.metadata().onChange(image -> checkTopic());
             checkTopic();
         }
     }
 
     private void checkTopic() {
-        TopicImage topic = ports.topic().orElse(null);
+        TopicImage topic = deps.topic().orElse(null);
         if (!Objects.equals(lastTopic.getAndSet(topic), topic)) {
             context.runOnContext(turn -> host.onTopicChanged());
         }
@@ -171,7 +171,7 @@ public final class NodeRegistry implements SchemaRegistry {
 
     @Override
     public boolean isUsed() {
-        return isEnabled && ports.topic().isPresent();
+        return isEnabled && deps.topic().isPresent();
     }
 
     @Override
@@ -183,7 +183,7 @@ public final class NodeRegistry implements SchemaRegistry {
     public CompletionStage<ParsedSchema> parse(StoredSchema schema) {
         return cached(schema)
                 .map(Future::succeededFuture)
-                .orElseGet(() -> ports.vertx().executeBlocking(() -> parseNow(schema), false))
+                .orElseGet(() -> deps.vertx().executeBlocking(() -> parseNow(schema), false))
                 .toCompletionStage();
     }
 

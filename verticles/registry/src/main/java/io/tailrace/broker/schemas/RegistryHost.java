@@ -26,17 +26,17 @@ final class RegistryHost {
     /** The reader and the writer of {@code _schemas}. They are replaced if the topic is deleted and created again. */
     private record Following(SchemaTail tail, CatchUps catchUps, SchemaWriter writer) {}
 
-    private final RegistryPorts ports;
+    private final RegistryDependencies deps;
     private final RegistryWorkers workers;
     private final LeaderCalls leader;
     private volatile @Nullable Following following;
     private @Nullable MessageConsumer<?> consumer;
     private boolean isStopped;
 
-    RegistryHost(RegistryPorts ports, RegistryWorkers workers) {
-        this.ports = ports;
+    RegistryHost(RegistryDependencies deps, RegistryWorkers workers) {
+        this.deps = deps;
         this.workers = workers;
-        this.leader = new LeaderCalls(ports, this::writeHere);
+        this.leader = new LeaderCalls(deps, this::writeHere);
     }
 
     /** Returns the reader of {@code _schemas}, or empty if the topic does not exist. Thread-safe. */
@@ -64,7 +64,7 @@ final class RegistryHost {
      */
     Future<RegistryResponse> write(RegistryRequest request) {
         long deadlineMs = System.currentTimeMillis() + WRITE_TIMEOUT_MS;
-        return ports.topics()
+        return deps.topics()
                 .find(RegistryRecord.TOPIC)
                 .map(topic -> usable(topic.orElseThrow(() -> RegistryError.NO_LEADER.because(
                         "The topic " + RegistryRecord.TOPIC + " could not be created; retry in a moment"))))
@@ -96,7 +96,7 @@ final class RegistryHost {
         return current()
                 .map(it -> it.writer().write(request))
                 .orElseGet(() -> Future.succeededFuture(WriteOutcome.failed(
-                        RegistryError.NO_LEADER, "Node " + ports.nodeId() + " has no " + RegistryRecord.TOPIC, true)));
+                        RegistryError.NO_LEADER, "Node " + deps.nodeId() + " has no " + RegistryRecord.TOPIC, true)));
     }
 
     /**
@@ -104,7 +104,7 @@ final class RegistryHost {
      * Returns empty if the topic does not exist.
      */
     private Optional<Following> current() {
-        Optional<PartitionKey> wanted = ports.topic().filter(any -> !isStopped).map(it -> PartitionKey.of(it, 0));
+        Optional<PartitionKey> wanted = deps.topic().filter(any -> !isStopped).map(it -> PartitionKey.of(it, 0));
         if (!wanted.equals(tail().map(SchemaTail::partition))) {
             Optional<SchemaTail> old = tail();
             following = wanted.map(this::follow).orElse(null);
@@ -120,9 +120,9 @@ final class RegistryHost {
         }
         // Allow twice this node's limit for registrations, because a mirror or a leader with a larger heap may have
         // written more.
-        SchemaTail tail = new SchemaTail(ports, partition, 2 * RegistryWorkers.CAPACITY_BYTES);
+        SchemaTail tail = new SchemaTail(deps, partition, 2 * RegistryWorkers.CAPACITY_BYTES);
         tail.follow();
-        return new Following(tail, new CatchUps(ports, tail), new SchemaWriter(ports, tail, workers));
+        return new Following(tail, new CatchUps(deps, tail), new SchemaWriter(deps, tail, workers));
     }
 
     Future<Void> stop() {

@@ -23,7 +23,7 @@ final class RegistryWorkers {
     private static final long CACHE_BYTES = Runtime.getRuntime().maxMemory() / 16;
     private static final int THREADS = 2;
 
-    private final RegistryPorts ports;
+    private final RegistryDependencies deps;
     private final ParsedSchemas parsed = new ParsedSchemas(CACHE_BYTES);
 
     /** Separate threads for requests that contain a schema, so that slow compatibility checks do not delay reads. */
@@ -31,9 +31,9 @@ final class RegistryWorkers {
 
     private @Nullable RegistryApi api;
 
-    RegistryWorkers(RegistryPorts ports) {
-        this.ports = ports;
-        this.comparing = ports.vertx().createSharedWorkerExecutor("tailrace-schemas", THREADS);
+    RegistryWorkers(RegistryDependencies deps) {
+        this.deps = deps;
+        this.comparing = deps.vertx().createSharedWorkerExecutor("tailrace-schemas", THREADS);
     }
 
     ParsedSchemas parsed() {
@@ -42,14 +42,14 @@ final class RegistryWorkers {
 
     Future<RegistryDecision> decide(RegistryState state, RegistryRequest request, RegistryRights rights) {
         Callable<RegistryDecision> work = () -> api().decide(state, request, rights);
-        return request.isGet() ? ports.vertx().executeBlocking(work, false) : comparing.executeBlocking(work, false);
+        return request.isGet() ? deps.vertx().executeBlocking(work, false) : comparing.executeBlocking(work, false);
     }
 
     /** Creates the API on first use, so that a node without schemas does not load its classes. */
     private synchronized RegistryApi api() {
         if (api == null) {
             api = new RegistryApi(
-                    parsed, CAPACITY_BYTES, () -> ports.metadata().image().clusterId());
+                    parsed, CAPACITY_BYTES, () -> deps.metadata().image().clusterId());
         }
         return api;
     }

@@ -39,7 +39,7 @@ final class SchemaTail {
 
     private record Waiter(long offset, Promise<Void> reached) {}
 
-    private final RegistryPorts ports;
+    private final RegistryDependencies deps;
     private final PartitionKey partition;
     private final long maxBytes;
     private final Set<Waiter> waiters = new HashSet<>();
@@ -52,8 +52,8 @@ final class SchemaTail {
     private @Nullable RegistryException end;
 
     /** @param maxBytes the tail ends if the state grows larger */
-    SchemaTail(RegistryPorts ports, PartitionKey partition, long maxBytes) {
-        this.ports = ports;
+    SchemaTail(RegistryDependencies deps, PartitionKey partition, long maxBytes) {
+        this.deps = deps;
         this.partition = partition;
         this.maxBytes = maxBytes;
     }
@@ -81,11 +81,11 @@ final class SchemaTail {
         }
         Waiter waiter = new Waiter(wanted, Promise.promise());
         waiters.add(waiter);
-        long timer = ports.vertx().setTimer(Math.max(1, timeoutMs), late -> waiter.reached()
+        long timer = deps.vertx().setTimer(Math.max(1, timeoutMs), late -> waiter.reached()
                 .tryFail(RegistryError.TIMED_OUT.because(
                         "This node has read " + RegistryRecord.TOPIC + " to offset " + offset + " of " + wanted)));
         return waiter.reached().future().andThen(done -> {
-            ports.vertx().cancelTimer(timer);
+            deps.vertx().cancelTimer(timer);
             waiters.remove(waiter);
         });
     }
@@ -108,7 +108,7 @@ final class SchemaTail {
                 new ByteBudget(READ_BYTES),
                 List.of(new Read.Part(partition, offset, READ_BYTES, ANY_EPOCH, ANY_EPOCH)));
         (isLoaded ? Future.succeededFuture(0L) : offset(ListOffsetsRequest.LATEST_TIMESTAMP))
-                .compose(endOffset -> ports.logs()
+                .compose(endOffset -> deps.logs()
                         .ask(partition, read)
                         .compose(reply -> take(reply.results().getFirst()))
                         .map(endOffset))
@@ -117,7 +117,7 @@ final class SchemaTail {
     }
 
     private Future<Long> offset(long timestamp) {
-        return ports.offset(partition, timestamp)
+        return deps.offset(partition, timestamp)
                 .compose(found -> found.error() == Errors.NONE
                         ? Future.succeededFuture(found.offset())
                         : Future.failedFuture(found.error().name()));
@@ -127,7 +127,7 @@ final class SchemaTail {
         if (read.error() == Errors.NONE && !read.records().isEmpty()) {
             long from = offset;
             RegistryState target = state;
-            return ports.vertx()
+            return deps.vertx()
                     .executeBlocking(() -> SchemaBatches.apply(read, from, target, maxBytes), false)
                     .onSuccess(next -> offset = next)
                     .mapEmpty();
@@ -179,7 +179,7 @@ final class SchemaTail {
         if (pauseMs < LAST_PAUSE_MS && 2 * pauseMs >= LAST_PAUSE_MS) {
             LOG.warn("the schema registry cannot read {}, and retries: {}", RegistryRecord.TOPIC, failure.toString());
         }
-        ports.vertx().setTimer(pauseMs, due -> follow());
+        deps.vertx().setTimer(pauseMs, due -> follow());
         pauseMs = Math.min(LAST_PAUSE_MS, 2 * pauseMs);
     }
 }

@@ -47,14 +47,14 @@ final class SchemaWriter {
         }
     }
 
-    private final RegistryPorts ports;
+    private final RegistryDependencies deps;
     private final SchemaTail tail;
     private final RegistryWorkers workers;
     private final Queue<Change> waiting = new ArrayDeque<>();
     private int waitingBytes;
 
-    SchemaWriter(RegistryPorts ports, SchemaTail tail, RegistryWorkers workers) {
-        this.ports = ports;
+    SchemaWriter(RegistryDependencies deps, SchemaTail tail, RegistryWorkers workers) {
+        this.deps = deps;
         this.tail = tail;
         this.workers = workers;
     }
@@ -79,8 +79,8 @@ final class SchemaWriter {
 
     private void runFirst() {
         Change change = waiting.element();
-        int leaderEpoch = Math.max(0, ports.leaderEpoch()); // -1 would match any epoch
-        logEnd(leaderEpoch).compose(end -> decide(change, leaderEpoch, end)).onComplete(done -> ports.vertx()
+        int leaderEpoch = Math.max(0, deps.leaderEpoch()); // -1 would match any epoch
+        logEnd(leaderEpoch).compose(end -> decide(change, leaderEpoch, end)).onComplete(done -> deps.vertx()
                 .runOnContext(turn -> {
                     waitingBytes -= waiting.remove().sizeBytes();
                     if (!waiting.isEmpty()) {
@@ -100,11 +100,11 @@ final class SchemaWriter {
     }
 
     /**
-     * Sends a request to the local shard. It must not use {@code ports.logs()}, which ignores leader epochs and would
+     * Sends a request to the local shard. It must not use {@code deps.logs()}, which ignores leader epochs and would
      * forward an outdated write to the next leader.
      */
     private <R> Future<R> askOwnShard(LogRequest<R> request) {
-        return ports.bus().ask(ports.bus().shardOf(tail.partition()), request);
+        return deps.bus().ask(deps.bus().shardOf(tail.partition()), request);
     }
 
     private Future<WriteOutcome> decide(Change change, int leaderEpoch, ListOffsets.Result end) {
@@ -112,7 +112,7 @@ final class SchemaWriter {
         if (end.error() != Errors.NONE) {
             return Future.succeededFuture(WriteOutcome.failed(
                     RegistryError.NO_LEADER,
-                    "Node " + ports.nodeId() + " cannot write " + RegistryRecord.TOPIC + ": " + end.error(),
+                    "Node " + deps.nodeId() + " cannot write " + RegistryRecord.TOPIC + ": " + end.error(),
                     true));
         }
         if (leftMs <= 0) {

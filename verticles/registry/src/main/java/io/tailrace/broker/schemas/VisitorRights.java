@@ -41,7 +41,7 @@ record VisitorRights(Visitor visitor) implements RegistryRights {
         if (response.isOk() || response.status() >= RegistryError.INTERNAL.status()) {
             String body = response.body();
             visitor.access()
-                    .tell(new AccessEvent(
+                    .audit(new AccessEvent(
                             visitor.principal(),
                             visitor.host(),
                             change.operation(),

@@ -10,7 +10,7 @@ import io.tailrace.broker.api.config.LogbackLevels;
 import io.tailrace.broker.controller.NodeFeatures;
 import io.tailrace.broker.net.KafkaListener;
 import io.tailrace.broker.net.ListenerConfig;
-import io.tailrace.broker.net.ListenerPorts;
+import io.tailrace.broker.net.ListenerDependencies;
 import io.tailrace.broker.net.RequestBudget;
 import io.tailrace.broker.request.ApiRegistry;
 import io.tailrace.broker.request.Authorizer;
@@ -83,7 +83,7 @@ class AdminClientTest {
                 vertx,
                 ListenerConfig.plaintext("127.0.0.1", 0).withLoops(1),
                 apis,
-                ListenerPorts.plain(RequestBudget.ofThisMachine()));
+                ListenerDependencies.plain(RequestBudget.ofThisMachine()));
         int port = await(listener.listen());
         admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + port));
     }

@@ -28,7 +28,7 @@ import java.util.function.Supplier;
  * @param tails the readers of new records at the end of each partition, which all event loops share
  * @param newcomers is called first for each new HTTP connection, on its event loop, and may close it
  */
-public record GatewayPorts(
+public record GatewayDependencies(
         LogShards logs,
         MetadataView metadata,
         Access access,

@@ -2,8 +2,8 @@
 package io.tailrace.gateway.loop;
 
 import io.tailrace.gateway.decoding.RegistryLag;
-import io.tailrace.gateway.frames.Departures;
-import io.tailrace.gateway.login.Reception;
+import io.tailrace.gateway.frames.SocketFlusher;
+import io.tailrace.gateway.login.HttpAuthenticator;
 import io.tailrace.gateway.presence.Presence;
 import io.tailrace.gateway.session.Limits;
 import io.tailrace.gateway.session.PublishSessions;
@@ -17,16 +17,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param inflate decompresses client messages; null if compression is off in both directions
  */
-public record Shared(
+public record LoopDependencies(
         int nodeId,
         ContextInternal context,
         EventLoopServices loop,
         TopicFinder topics,
         Limits limits,
-        Pulse pulse,
-        Departures departures,
+        PingTimer pingTimer,
+        SocketFlusher flusher,
         PublishSessions sessions,
-        Reception reception,
+        HttpAuthenticator authenticator,
         Presence presence,
         RegistryLag registry,
         History history,

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A verified password is cached for five seconds, so it still works for that long after it is changed. Belongs to
  * one event loop.
  */
-public final class Reception {
+public final class HttpAuthenticator {
 
     /**
      * The query parameter that can carry a token. It exists because a browser's EventSource cannot send custom headers.
@@ -85,7 +85,7 @@ public final class Reception {
         }
     }
 
-    public Reception(Access access, EndUsers users) {
+    public HttpAuthenticator(Access access, EndUsers users) {
         this.users = users;
         this.access = access;
     }
@@ -116,7 +116,7 @@ public final class Reception {
         if (token != null) {
             return bearer(token, host)
                     .onFailure(
-                            why -> access.tell(AccessEvent.noLogin(host, "Bearer", String.valueOf(why.getMessage()))));
+                            why -> access.audit(AccessEvent.noLogin(host, "Bearer", String.valueOf(why.getMessage()))));
         }
         String header = request.headers().get(HttpHeaders.AUTHORIZATION);
         if (header == null && access.loginService().isPresent()) {
@@ -132,8 +132,8 @@ public final class Reception {
             return Future.succeededFuture(Visitor.of(known.principal(), request.remoteAddress(), access));
         }
         return check(header)
-                .onSuccess(principal -> access.tell(AccessEvent.login(principal, host, "Basic")))
-                .onFailure(why -> access.tell(AccessEvent.noLogin(host, "Basic", String.valueOf(why.getMessage()))))
+                .onSuccess(principal -> access.audit(AccessEvent.login(principal, host, "Basic")))
+                .onFailure(why -> access.audit(AccessEvent.noLogin(host, "Basic", String.valueOf(why.getMessage()))))
                 .map(principal -> Visitor.of(principal, request.remoteAddress(), access));
     }
 
@@ -148,8 +148,8 @@ public final class Reception {
                 && (OriginPolicy.isForeign(request) || request.headers().contains(PROTOCOLS));
     }
 
-    public boolean asksWho() {
-        return access.asksWho();
+    public boolean requiresLogin() {
+        return access.requiresLogin();
     }
 
     /** Whether the client has a token that is restricted to some keys. */
@@ -163,7 +163,7 @@ public final class Reception {
      * tokens with key restrictions or presence data, so that a page behaves in development as in production.
      */
     public boolean minds(@Nullable String token) {
-        return access.asksWho()
+        return access.requiresLogin()
                 || token != null
                         && find(token)
                                 .filter(it -> Jwt.isOne(token)
@@ -252,7 +252,7 @@ public final class Reception {
         }
         int colon = pair.indexOf(':');
         String user = pair.substring(0, Math.max(0, colon));
-        return access.knows(user, pair.substring(colon + 1)).compose(right -> {
+        return access.verifyPassword(user, pair.substring(colon + 1)).compose(right -> {
             if (!right) {
                 return Future.failedFuture("wrong name or password");
             }

@@ -24,7 +24,7 @@ import java.util.Optional;
  * @param logs reaches a leader on any node, and ignores leader epochs
  * @param topics creates {@code _schemas}
  */
-public record RegistryPorts(
+public record RegistryDependencies(
         Vertx vertx, int nodeId, MetadataView metadata, Bus bus, LogShards logs, CoordinatorTopics topics) {
 
     Optional<TopicImage> topic() {

@@ -11,7 +11,7 @@ import java.util.Set;
  * Pings the long-lived connections of one event loop. One timer serves all of them, a few per tick, because thousands
  * of pings at once would delay other traffic.
  */
-public final class Pulse {
+public final class PingTimer {
 
     /** The number of timer ticks in one round of pings. Each connection is checked in one of them. */
     static final int TICKS = 250;
@@ -38,7 +38,7 @@ public final class Pulse {
      * @param most the maximum number of connections
      * @param roundMs how often each connection is checked
      */
-    public Pulse(Vertx vertx, int most, long roundMs) {
+    public PingTimer(Vertx vertx, int most, long roundMs) {
         this.vertx = vertx;
         this.most = most;
         this.tickMs = Math.max(1, roundMs / TICKS);
@@ -73,7 +73,7 @@ public final class Pulse {
     /** Checks the connections that belong to the next timer tick. */
     void tick(long nowMs) {
         tick = (tick + 1) % TICKS;
-        List.copyOf(rounds.get(tick)).forEach(connection -> connection.pulse(nowMs));
+        List.copyOf(rounds.get(tick)).forEach(connection -> connection.pingTimer(nowMs));
     }
 
     /**

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * gets one write call from a shared buffer. Only the bytes that a socket does not accept at once are copied into its
  * Netty channel.
  */
-public final class Departures implements Runnable {
+public final class SocketFlusher implements Runnable {
 
     /** The size of the buffer that all sockets share, which is also the maximum size of one write. */
     static final int ROOM = 64 * 1024;
@@ -52,7 +52,7 @@ public final class Departures implements Runnable {
     private boolean due;
 
     /** @param later runs a task on the event loop, after the tasks that are already queued */
-    public Departures(Executor later) {
+    public SocketFlusher(Executor later) {
         this.later = later;
     }
 

@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param busId a random id for each start; empty for a release that publishes it only through Hazelcast
  * @param encrypts true if its event bus uses TLS
  */
-public record NodeSeat(int nodeId, PeerAddress address, String busId, boolean encrypts) {
+public record NodeEndpoints(int nodeId, PeerAddress address, String busId, boolean encrypts) {
 
     private static final String NODE = "nodeId";
     private static final String ADDRESS = "address";
@@ -28,12 +28,12 @@ public record NodeSeat(int nodeId, PeerAddress address, String busId, boolean en
     }
 
     /** Reads the sender of a greeting or response. Returns empty if the message does not name one. */
-    static Optional<NodeSeat> of(JsonObject message) {
+    static Optional<NodeEndpoints> of(JsonObject message) {
         Integer node = message.getInteger(NODE);
         String address = message.getString(ADDRESS, "");
         return node == null || node < 0 || address.isEmpty()
                 ? Optional.empty()
-                : Optional.of(new NodeSeat(
+                : Optional.of(new NodeEndpoints(
                         node,
                         PeerAddress.parse(address),
                         message.getString(BUS, ""),

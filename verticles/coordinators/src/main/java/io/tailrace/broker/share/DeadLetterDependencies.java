@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  * @param producerIds returns a new id on each call
  * @param createsTopics {@code errors.deadletterqueue.auto.create.topics.enable}
  */
-public record DeadLetterPorts(
+public record DeadLetterDependencies(
         ClusterLog log,
         ControllerClient controller,
         Supplier<Future<Long>> producerIds,

@@ -27,7 +27,7 @@ import org.apache.kafka.common.Uuid;
  * @param onBroken called from a shard's thread, with the reason, when the node must stop: no log directory is left, or
  *     the shard met a bug
  */
-public record ShardPorts(
+public record ShardDependencies(
         Bus bus,
         MetadataView metadata,
         LogDirectories directories,

@@ -9,7 +9,7 @@ package io.tailrace.broker.net;
  * @param descriptors the file descriptors that connections must leave free
  * @param admission applies connection rate limits, after the count limits
  */
-public record ListenerPorts(
+public record ListenerDependencies(
         NodeMemory memory,
         ConnectionCounts counts,
         DescriptorReserve descriptors,
@@ -19,13 +19,13 @@ public record ListenerPorts(
         ListenerMetrics metrics) {
 
     /** Returns dependencies without authentication, quotas and metrics. */
-    public static ListenerPorts plain(RequestBudget frames) {
+    public static ListenerDependencies plain(RequestBudget frames) {
         return plain(frames, ListenerMetrics.none());
     }
 
     /** Returns dependencies without authentication and quotas. */
-    public static ListenerPorts plain(RequestBudget frames, ListenerMetrics metrics) {
-        return new ListenerPorts(
+    public static ListenerDependencies plain(RequestBudget frames, ListenerMetrics metrics) {
+        return new ListenerDependencies(
                 NodeMemory.ofThisProcess(frames),
                 new ConnectionCounts(),
                 DescriptorReserve.ofThisProcess(),
@@ -36,22 +36,22 @@ public record ListenerPorts(
     }
 
     /** Returns a copy with other request quotas. */
-    public ListenerPorts with(RequestThrottle other) {
-        return new ListenerPorts(memory, counts, descriptors, admission, authenticators, other, metrics);
+    public ListenerDependencies with(RequestThrottle other) {
+        return new ListenerDependencies(memory, counts, descriptors, admission, authenticators, other, metrics);
     }
 
     /** Returns a copy with another connection admission. */
-    public ListenerPorts with(ConnectionAdmission other) {
-        return new ListenerPorts(memory, counts, descriptors, other, authenticators, throttle, metrics);
+    public ListenerDependencies with(ConnectionAdmission other) {
+        return new ListenerDependencies(memory, counts, descriptors, other, authenticators, throttle, metrics);
     }
 
     /** A copy with another authenticator. */
-    public ListenerPorts with(ConnectionAuthenticator.Factory others) {
-        return new ListenerPorts(memory, counts, descriptors, admission, others, throttle, metrics);
+    public ListenerDependencies with(ConnectionAuthenticator.Factory others) {
+        return new ListenerDependencies(memory, counts, descriptors, admission, others, throttle, metrics);
     }
 
     /** Returns a copy with another reserve of file descriptors. */
-    ListenerPorts with(DescriptorReserve other) {
-        return new ListenerPorts(memory, counts, other, admission, authenticators, throttle, metrics);
+    ListenerDependencies with(DescriptorReserve other) {
+        return new ListenerDependencies(memory, counts, other, admission, authenticators, throttle, metrics);
     }
 }

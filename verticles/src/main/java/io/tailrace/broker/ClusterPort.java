@@ -31,7 +31,7 @@ import java.util.function.IntConsumer;
 /**
  * This node's place among the others: its cluster port, and what it found out there. A node alone has no port and begins its own cluster.
  */
-final class ClusterSeat implements ClusterLinks {
+final class ClusterPort implements ClusterLinks {
 
     /** A voter needs an address; it is not dialled while there is no other voter. */
     private static final String NO_ADDRESS = "127.0.0.1:1";
@@ -43,7 +43,7 @@ final class ClusterSeat implements ClusterLinks {
     private final Optional<DirectMembership> membership;
     private final Identity identity;
 
-    private ClusterSeat(
+    private ClusterPort(
             BrokerConfig config,
             PeerTransport transport,
             Optional<ClusterFormation> formation,
@@ -63,10 +63,10 @@ final class ClusterSeat implements ClusterLinks {
      *
      * @param tls how this node speaks to others; empty for a node alone
      */
-    static Future<ClusterSeat> take(Vertx vertx, BrokerConfig config, Optional<NodeTls> tls) {
+    static Future<ClusterPort> take(Vertx vertx, BrokerConfig config, Optional<NodeTls> tls) {
         ClusterConfig cluster = config.cluster();
         if (tls.isEmpty() || !(((VertxInternal) vertx).clusterManager() instanceof DirectMembership membership)) {
-            return Future.succeededFuture(new ClusterSeat(
+            return Future.succeededFuture(new ClusterPort(
                     config,
                     PeerTransport.none(),
                     Optional.empty(),
@@ -77,7 +77,7 @@ final class ClusterSeat implements ClusterLinks {
         PeerVerticle peers =
                 new PeerVerticle(cluster.listener().orElseThrow(), new PeerSecret(cluster.secret()), tls.get());
         ClusterFormation formation =
-                new ClusterFormation(vertx, peers, membership.seat(), cluster.bootstrap(), cluster.beginNodes());
+                new ClusterFormation(vertx, peers, membership.endpoints(), cluster.bootstrap(), cluster.beginNodes());
         formation.onGreeting(membership::greeted);
         if (!config.node().stores()) {
             formation.onlyObserve();
@@ -90,7 +90,7 @@ final class ClusterSeat implements ClusterLinks {
                 .compose(id -> vertx.executeBlocking(
                         () -> MetaProperties.find(config.storage().dirs())))
                 .compose(known -> formation.identify(known.map(MetaProperties::clusterId), hasLog(config)))
-                .map(identity -> new ClusterSeat(
+                .map(identity -> new ClusterPort(
                         config,
                         transport,
                         Optional.of(formation),

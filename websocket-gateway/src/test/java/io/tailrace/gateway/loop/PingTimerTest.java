@@ -9,13 +9,13 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-final class PulseTest {
+final class PingTimerTest {
 
     /** So long a round that its timer never ticks here; the test does. */
-    private static final long ROUND_MS = Pulse.TICKS * 3_600_000L;
+    private static final long ROUND_MS = PingTimer.TICKS * 3_600_000L;
 
     private final Vertx vertx = Vertx.vertx();
-    private final Pulse pulse = new Pulse(vertx, 5_000, ROUND_MS);
+    private final PingTimer pingTimer = new PingTimer(vertx, 5_000, ROUND_MS);
     private final List<Connection> connections = new ArrayList<>();
     private int seen;
 
@@ -23,14 +23,14 @@ final class PulseTest {
         private int times;
 
         @Override
-        public void pulse(long nowMs) {
+        public void pingTimer(long nowMs) {
             times++;
             seen++;
         }
 
         @Override
         public void drain(long afterMs) {
-            pulse.remove(this);
+            pingTimer.remove(this);
         }
     }
 
@@ -43,7 +43,7 @@ final class PulseTest {
         for (int i = 0; i < count; i++) {
             Connection connection = new Connection();
             connections.add(connection);
-            pulse.add(connection);
+            pingTimer.add(connection);
         }
     }
 
@@ -51,9 +51,9 @@ final class PulseTest {
     void looksAfterEachConnectionOnceInARoundAndAfterFewAtATime() {
         connect(5_000);
         int most = 0;
-        for (int tick = 0; tick < Pulse.TICKS; tick++) {
+        for (int tick = 0; tick < PingTimer.TICKS; tick++) {
             int before = seen;
-            pulse.tick(0);
+            pingTimer.tick(0);
             most = Math.max(most, seen - before);
         }
 
@@ -64,27 +64,27 @@ final class PulseTest {
 
     @Test
     void ticksOnlyWhileItHasListeners() {
-        assertThat(pulse.isRunning()).isFalse();
+        assertThat(pingTimer.isRunning()).isFalse();
         connect(3);
-        assertThat(pulse.isRunning()).isTrue();
-        pulse.remove(connections.get(1));
-        pulse.remove(connections.get(1));
-        assertThat(pulse.size()).isEqualTo(2);
-        assertThat(pulse.isRunning()).isTrue();
-        pulse.drain(2_000);
-        assertThat(pulse.size()).isZero();
-        assertThat(pulse.isRunning()).isFalse();
+        assertThat(pingTimer.isRunning()).isTrue();
+        pingTimer.remove(connections.get(1));
+        pingTimer.remove(connections.get(1));
+        assertThat(pingTimer.size()).isEqualTo(2);
+        assertThat(pingTimer.isRunning()).isTrue();
+        pingTimer.drain(2_000);
+        assertThat(pingTimer.size()).isZero();
+        assertThat(pingTimer.isRunning()).isFalse();
         connect(1);
-        assertThat(pulse.isRunning()).isTrue();
+        assertThat(pingTimer.isRunning()).isTrue();
     }
 
     @Test
     void isFullWithAsManyAsItMayHave() {
         connect(4_999);
-        assertThat(pulse.isFull()).isFalse();
+        assertThat(pingTimer.isFull()).isFalse();
         connect(1);
-        assertThat(pulse.isFull()).isTrue();
-        pulse.remove(connections.get(0));
-        assertThat(pulse.isFull()).isFalse();
+        assertThat(pingTimer.isFull()).isTrue();
+        pingTimer.remove(connections.get(0));
+        assertThat(pingTimer.isFull()).isFalse();
     }
 }

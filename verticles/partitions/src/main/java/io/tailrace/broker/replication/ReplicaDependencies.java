@@ -14,7 +14,7 @@ import org.apache.kafka.common.Uuid;
  * @param recopyBytesPerSecond the rate at which corrupt logs are copied again; at least 1
  * @param moveBytesPerSecond the rate for replicas that move here; 0 for no limit
  */
-public record ReplicaPorts(
+public record ReplicaDependencies(
         int nodeId,
         Uuid incarnationId,
         Bus bus,
@@ -25,7 +25,7 @@ public record ReplicaPorts(
         long moveBytesPerSecond) {
 
     /** Creates an instance without a rate limit for replicas that a reassignment moves to this node. */
-    public ReplicaPorts(
+    public ReplicaDependencies(
             int nodeId,
             Uuid incarnationId,
             Bus bus,
