@@ -196,9 +196,11 @@ final class LogMove {
             INDEXES.forEach(suffix -> own.add(name(segment, suffix)));
         }
         disk.list(copy).stream().filter(name -> !own.contains(name)).forEach(name -> disk.delete(copy.resolve(name)));
-        write(
-                SegmentFiles.name(loaded.producers().endOffset(), SegmentFiles.PRODUCER_SNAPSHOT),
-                ProducerSnapshot.encode(loaded.producers().remembered()));
+        if (!loaded.producers().hasCorruptMarker()) {
+            write(
+                    SegmentFiles.name(loaded.producers().endOffset(), SegmentFiles.PRODUCER_SNAPSHOT),
+                    ProducerSnapshot.encode(loaded.producers().remembered()));
+        }
         write(LogLoader.LEADER_EPOCHS, ByteBuffer.wrap(loaded.epochs().checkpoint()));
         write(TruncationNote.FILE, ByteBuffer.wrap(note().encode()));
         DurableFile.write(disk, copy.resolve(PartitionMetadata.FILE), PartitionMetadata.encode(log.topicId()));

@@ -114,6 +114,9 @@ final class LogTickets {
      */
     private long collectDerived(SyncTicket ticket, boolean closing) {
         LoadedLog loaded = state.loaded();
+        if (loaded.producers().hasCorruptMarker()) {
+            return SyncTicket.NO_SNAPSHOT;
+        }
         try {
             loaded.segments().flushChangedAborted();
         } catch (StorageException e) {

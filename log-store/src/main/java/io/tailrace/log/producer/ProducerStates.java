@@ -70,6 +70,12 @@ public final class ProducerStates {
      */
     private long forgottenUpTo = NONE_FORGOTTEN;
 
+    /** The offset of the last marker that could not be read, or {@link #NO_OFFSET}. */
+    private long corruptMarkerOffset = NO_OFFSET;
+
+    /** The first offset that such a marker may have decided, or {@link Long#MAX_VALUE}. */
+    private long firstDoubtfulOffset = Long.MAX_VALUE;
+
     public ProducerStates(ProducerLimits limits) {
         this.limits = limits;
         this.evictAbove = limits.maxProducers() + 1L;
@@ -154,6 +160,25 @@ public final class ProducerStates {
         }
     }
 
+    /**
+     * Skips a control batch that fails its CRC. Its producer and its outcome are unknown, so no transaction that is
+     * ongoing now becomes stable until the log start has passed the batch.
+     */
+    public void skipCorruptMarker(long offset) {
+        corruptMarkerOffset = offset;
+        firstDoubtfulOffset = Math.min(firstDoubtfulOffset, ongoing.isEmpty() ? offset : ongoing.firstKey());
+    }
+
+    /** Returns true if this state lacks a marker. It must then not be saved, so that the next load notices that too. */
+    public boolean hasCorruptMarker() {
+        return corruptMarkerOffset != NO_OFFSET;
+    }
+
+    private void forgetCorruptMarker() {
+        corruptMarkerOffset = NO_OFFSET;
+        firstDoubtfulOffset = Long.MAX_VALUE;
+    }
+
     private @Nullable CompletedTransaction appendData(RecordBatchView batch, long nowMs) {
         ProducerState producer = findOrAdd(batch.producerId());
         boolean begins = batch.isTransactional() && !producer.hasTransaction();
@@ -228,6 +253,9 @@ public final class ProducerStates {
     public void onLogStart(long logStartOffset) {
         settleBelow(logStartOffset);
         endOffset = Math.max(endOffset, logStartOffset);
+        if (corruptMarkerOffset < logStartOffset) {
+            forgetCorruptMarker();
+        }
     }
 
     private void settleBelow(long offset) {
@@ -238,14 +266,14 @@ public final class ProducerStates {
 
     /** Returns true if no transaction is open, being verified, or waiting for its marker to be replicated. */
     public boolean isSettled() {
-        return ongoing.isEmpty() && unreplicated.isEmpty() && verifications.isEmpty();
+        return ongoing.isEmpty() && unreplicated.isEmpty() && verifications.isEmpty() && !hasCorruptMarker();
     }
 
     /** Returns the first offset of the oldest open or unreplicated transaction, or {@link #NO_OFFSET}. */
     public long firstUnstableOffset() {
         long undecided = ongoing.isEmpty() ? Long.MAX_VALUE : ongoing.firstKey();
         long unsettled = unreplicated.isEmpty() ? Long.MAX_VALUE : unreplicated.firstKey();
-        long first = Math.min(undecided, unsettled);
+        long first = Math.min(Math.min(undecided, unsettled), firstDoubtfulOffset);
         return first == Long.MAX_VALUE ? NO_OFFSET : first;
     }
 
@@ -343,6 +371,7 @@ public final class ProducerStates {
         ongoing.clear();
         unreplicated.clear();
         verifications.clear();
+        forgetCorruptMarker();
         endOffset = offset;
         forgottenUpTo = offset == 0 ? NONE_FORGOTTEN : ANY_FORGOTTEN;
     }

@@ -11,6 +11,8 @@ import io.tailrace.log.segment.SegmentFiles;
 import io.tailrace.log.segment.SegmentListing;
 import io.tailrace.log.segment.Segments;
 import io.tailrace.log.segment.ShardResources;
+import io.tailrace.protocol.record.BatchChecks;
+import io.tailrace.protocol.record.BatchVerdict;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -33,6 +35,11 @@ record ProducerLoader(ShardResources resources, SegmentListing listing, Producer
                 producers, segments, logStartOffset, firstUntrustedOffset(segments, trustedBelow), forgottenUpTo);
         segments.forgetAbortedFrom(from);
         segments.walk(from, batch -> {
+            // Recovery has checked only the batches above the recovery point, and the snapshot may be older.
+            if (batch.isControl() && BatchChecks.integrity(batch) != BatchVerdict.VALID) {
+                producers.skipCorruptMarker(batch.baseOffset());
+                return;
+            }
             CompletedTransaction ended = producers.append(batch, batch.maxTimestamp());
             if (ended != null) {
                 if (ended.aborted()) {

@@ -75,7 +75,7 @@ class SimulationTest {
         "46, a crash loses the index entry of an aborted transaction",
         "440, a new producer epoch does not count as progress under overload",
         "553, the controller stops deciding after it has won a second election in a row",
-        "661, a damaged replica that returns last makes the others truncate",
+        "661, a damaged replica returns last, or replays a corrupt transaction marker",
         "768, a group member gets the error of a fenced transaction marker",
         "2820, a fetched offset does not count as progress under overload",
     })

@@ -62,6 +62,7 @@ final class FailureReports {
             if (!hosted.log().isOnline()) {
                 continue; // offline logs were handled by the previous loop
             }
+            noteCorruptMarker(hosted);
             if (hosted.isCorrupt()) {
                 add(failed, hosted.key(), true, true, partitions);
             } else if (!hosted.log().hasRoomForCopies(nowMs) && partitions.isInSyncWithOthers(hosted.key())) {
@@ -90,6 +91,17 @@ final class FailureReports {
                         LOG.warn("could not report failed replicas to the controller yet, retrying: {}", done);
                     }
                 }));
+    }
+
+    private static void noteCorruptMarker(HostedPartition hosted) {
+        PartitionLog log = hosted.log();
+        if (!hosted.isCorrupt() && log.isInMemory() && log.producers().hasCorruptMarker()) {
+            LOG.error(
+                    "{}: a transaction marker is corrupt; read_committed consumers of this replica stop at offset {}",
+                    log.topicPartition(),
+                    log.producers().firstUnstableOffset());
+            hosted.foundCorrupt();
+        }
     }
 
     private static boolean isOk(ControllerReply reply) {
