@@ -298,6 +298,7 @@ final class LogState {
                         Math.min(syncs.syncedEndOffset(), logEndOffset),
                         logStartOffset,
                         tickets.pendingEpochs(),
+                        epochsAtReload == null ? tickets::epochsRewritten : unused -> {},
                         forgottenUpTo,
                         tickets.unsynced());
         found = new LoadedLog(

@@ -65,10 +65,10 @@ final class LogTickets {
     }
 
     /**
-     * Handles a truncation of the leader epochs. The log's own epoch file may still list the removed ones, so the
-     * shard's checkpoint holds the whole history until that file is rewritten.
+     * Handles a truncation or a correction of the leader epochs. The log's own epoch file may still list the old ones,
+     * so the shard's checkpoint holds the whole history until that file is rewritten.
      */
-    void epochsTruncated(LeaderEpochs epochs) {
+    void epochsRewritten(LeaderEpochs epochs) {
         pendingEpochs = List.copyOf(epochs.entries());
     }
 

@@ -17,7 +17,7 @@ record LogTruncation(LogState state, Staging staging) {
         if (offset >= state.logEndOffset()) {
             LoadedLog loaded = state.loaded();
             loaded.epochs().truncateFromEnd(offset);
-            state.tickets().epochsTruncated(loaded.epochs());
+            state.tickets().epochsRewritten(loaded.epochs());
             return state.logEndOffset();
         }
         staging.requireEmpty();
@@ -51,7 +51,7 @@ record LogTruncation(LogState state, Staging staging) {
     private void cut(LoadedLog loaded, long endOffset) {
         state.endAt(endOffset);
         loaded.epochs().truncateFromEnd(endOffset);
-        state.tickets().epochsTruncated(loaded.epochs());
+        state.tickets().epochsRewritten(loaded.epochs());
         state.syncs().truncatedTo(endOffset);
         state.cleaning().cutTo(endOffset);
         state.files().removeSnapshots(offset -> offset > endOffset);

@@ -8,6 +8,7 @@ import io.tailrace.log.disk.SimDisk;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.journal.JournalPolicy;
 import io.tailrace.log.producer.ProducerLimits;
+import io.tailrace.log.producer.TransactionTerms;
 import io.tailrace.log.segment.FileRoom;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,7 +19,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
-/** A crash recovery that finds the disk full is repeated when there is space. */
+/** A crash recovery that meets a full disk or a further restart. */
 class CrashRecoveryTest {
 
     private static final Path DIRECTORY = Path.of("/data");
@@ -80,6 +81,29 @@ class CrashRecoveryTest {
             assertThat(shard.partitions()).isEmpty();
             assertThat(journals()).isEmpty();
         }
+    }
+
+    /** Later starts read only the batches above the recovery point, which has then passed the start of the epoch. */
+    @Test
+    void anEpochThatOnlyTheBatchesHadSurvivesTheNextRestart() {
+        disk = new SimDisk();
+        open();
+        create();
+        write(0);
+        shard.close();
+        open();
+        for (int number = 1; number < 100; number++) {
+            log().append(Batches.of(1, value(number)), 5, AppendOrigin.CLIENT, TransactionTerms.NONE, 0);
+        }
+        shard.endTurn(0); // the process is killed before the sync, which would have saved the epoch
+
+        open();
+        assertThat(log().epochAt(1)).isEqualTo(5);
+        shard.close();
+        open();
+
+        assertThat(log().epochAt(0)).isZero();
+        assertThat(log().epochAt(1)).isEqualTo(5);
     }
 
     private void crashWithFullDisk(Random random) {

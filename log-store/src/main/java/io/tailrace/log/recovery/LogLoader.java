@@ -20,6 +20,7 @@ import io.tailrace.log.segment.Unsynced;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Opens a log from its directory, after a clean stop or a crash alike.
@@ -54,6 +55,8 @@ public final class LogLoader {
      * Loads a log from its files, and repairs what a crash has left.
      *
      * @param pendingEpochs leader epochs that may not be in their file yet
+     * @param onEpochsCorrected gets the leader epochs if they differ from the saved ones. They must be saved before the
+     *     recovery point advances, because later loads no longer read the batches that they came from
      * @param recoveryPoint the exclusive end offset of the synced segments, or 0 if unknown
      * @param logStartOffset the checkpointed log start offset, or 0
      * @param forgottenUpTo the checkpointed {@link ProducerStates#forgottenUpTo}, which snapshots do not store
@@ -64,6 +67,7 @@ public final class LogLoader {
             long recoveryPoint,
             long logStartOffset,
             List<EpochStart> pendingEpochs,
+            Consumer<LeaderEpochs> onEpochsCorrected,
             long forgottenUpTo,
             Unsynced unsynced) {
         SegmentListing listing = new SegmentListing(resources.disk(), directory);
@@ -83,9 +87,16 @@ public final class LogLoader {
             // the segments end below the log start offset, so all of their records are deleted
             segments.restartAt(start);
         }
-        LeaderEpochs epochs = epochs(listing, segments, pendingEpochs, tail.checkedFromOffset());
+        LeaderEpochs inFile = readEpochs(listing);
+        LeaderEpochs saved = new LeaderEpochs(inFile == null ? List.of() : inFile.entries());
+        pendingEpochs.forEach(it -> saved.assign(it.epoch(), it.startOffset()));
+        saved.truncateFromStart(start);
+        LeaderEpochs epochs = epochs(inFile, segments, pendingEpochs, tail.checkedFromOffset());
         epochs.truncateFromStart(start);
         epochs.truncateFromEnd(segments.endOffset() + 1);
+        if (!epochs.entries().equals(saved.entries())) {
+            onEpochsCorrected.accept(epochs);
+        }
         long trustedBelow = tail.isClean() ? segments.endOffset() : tail.checkedFromOffset();
         var producers = new ProducerLoader(resources, listing, producerLimits, nowMs)
                 .load(segments, start, trustedBelow, forgottenUpTo);
@@ -128,22 +139,26 @@ public final class LogLoader {
         }
     }
 
-    private LeaderEpochs epochs(
-            SegmentListing listing, Segments segments, List<EpochStart> pending, long checkedFromOffset) {
-        LeaderEpochs epochs = new LeaderEpochs();
-        boolean isWhole = !pending.isEmpty()
-                && pending.getFirst().startOffset() <= segments.first().baseOffset();
-        if (listing.has(LEADER_EPOCHS)) {
-            Path file = listing.directory().resolve(LEADER_EPOCHS);
-            try {
-                epochs = LeaderEpochs.fromCheckpoint(
-                        DurableFile.read(resources.disk(), file).orElse(new byte[0]));
-                isWhole = true;
-            } catch (MalformedCheckpointException e) {
-                // The epoch file is written atomically, so something else has damaged it. The code below rebuilds the
-                // epochs from the batches.
-            }
+    /** Returns the leader epochs in the log's own file, or null if they must be rebuilt from the batches. */
+    private @Nullable LeaderEpochs readEpochs(SegmentListing listing) {
+        if (!listing.has(LEADER_EPOCHS)) {
+            return null;
         }
+        Path file = listing.directory().resolve(LEADER_EPOCHS);
+        try {
+            return LeaderEpochs.fromCheckpoint(
+                    DurableFile.read(resources.disk(), file).orElse(new byte[0]));
+        } catch (MalformedCheckpointException e) {
+            return null; // the file is written atomically, so something else has damaged it
+        }
+    }
+
+    private static LeaderEpochs epochs(
+            @Nullable LeaderEpochs inFile, Segments segments, List<EpochStart> pending, long checkedFromOffset) {
+        LeaderEpochs epochs = inFile == null ? new LeaderEpochs() : inFile;
+        boolean isWhole = inFile != null
+                || (!pending.isEmpty()
+                        && pending.getFirst().startOffset() <= segments.first().baseOffset());
         for (EpochStart epoch : pending) {
             if (epoch.startOffset() <= segments.endOffset()) {
                 epochs.assign(epoch.epoch(), epoch.startOffset());

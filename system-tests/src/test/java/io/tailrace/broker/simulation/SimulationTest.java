@@ -76,6 +76,7 @@ class SimulationTest {
         "440, a new producer epoch does not count as progress under overload",
         "553, the controller stops deciding after it has won a second election in a row",
         "661, a damaged replica returns last, or replays a corrupt transaction marker",
+        "707, a second crash loses a leader epoch that the first recovery has found in the batches",
         "768, a group member gets the error of a fenced transaction marker",
         "2820, a fetched offset does not count as progress under overload",
     })
