@@ -300,13 +300,22 @@ final class PartitionReader {
             partition.countFetched(records.endOffset() - part.fetchOffset(), records.sizeBytes());
         }
         long highWatermark = partition.leader().highWatermark();
+        long lastStableOffset;
+        List<Read.AbortedTransaction> aborted;
+        try {
+            lastStableOffset = partition.log().lastStableOffset(highWatermark);
+            aborted = committed ? aborted(partition.log(), remote, part.fetchOffset(), records.endOffset()) : null;
+        } catch (StorageException unreadable) {
+            records.release();
+            throw unreadable;
+        }
         return new Read.Result(
                 Errors.NONE,
                 smallReads.copyIfSmall(records),
                 highWatermark,
-                partition.log().lastStableOffset(highWatermark),
+                lastStableOffset,
                 partition.startOffset(request),
-                committed ? aborted(partition.log(), remote, part.fetchOffset(), records.endOffset()) : null,
+                aborted,
                 null);
     }
 

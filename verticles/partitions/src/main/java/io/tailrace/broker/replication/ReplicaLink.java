@@ -55,7 +55,8 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
 
     /**
      * The frame size is practically unlimited, because a response must hold any batch that the leader has accepted from
-     * a producer. This is safe because memory is allocated only as the bytes arrive.
+     * a producer. This is safe because memory beyond {@link #MAX_USUAL_FRAME_BYTES} is allocated only as the bytes
+     * arrive.
      */
     private static final int MAX_FRAME_BYTES = Integer.MAX_VALUE - Integer.BYTES;
 
