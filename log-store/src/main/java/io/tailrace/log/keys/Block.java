@@ -36,7 +36,7 @@ final class Block {
 
     private final byte[] bytes = new byte[BYTES];
     private final ByteBuffer fields = ByteBuffer.wrap(bytes);
-    private final byte[] term = new byte[Term.MAX_BYTES];
+    private final byte[] term = new byte[Term.PADDED_BYTES];
     private long baseOffset;
     private int position = ENTRIES;
     private int end;
@@ -79,6 +79,16 @@ final class Block {
     int compareTo(byte[] otherTerm, int otherLength, long otherOffset) {
         int order = Arrays.compareUnsigned(term, 0, termLength, otherTerm, 0, otherLength);
         return order != 0 ? order : Long.compare(offset, otherOffset);
+    }
+
+    /** Compares the current entries of two blocks. */
+    int compareTo(Block other) {
+        int length = Math.min(termLength, other.termLength);
+        int common = Term.commonLength(term, 0, other.term, 0, length);
+        int order = common < length
+                ? Byte.compareUnsigned(term[common], other.term[common])
+                : termLength - other.termLength;
+        return order != 0 ? order : Long.compare(offset, other.offset);
     }
 
     /** Loads a block, and puts the cursor before its first entry. */
@@ -169,16 +179,21 @@ final class Block {
         return RESTARTS - position < MAX_ENTRY_BYTES;
     }
 
-    /** Appends an entry that is greater than all before it. Its term is {@code length} bytes of {@code source}. */
+    /**
+     * Appends an entry that is greater than all before it. Its term is {@code length} bytes of {@code source}, which must have
+     * {@link Term#PADDED_BYTES} from {@code start}.
+     */
     void add(byte[] source, int start, int length, long nextOffset) {
         int shared = 0;
+        boolean isRepeated = false;
         if (position >= (restarts + 1) * RESTART_INTERVAL_BYTES) {
             restarts++;
             fields.putShort(slot(restarts), (short) position).putShort(slot(restarts) + Short.BYTES, (short) passed);
         } else if (!isEmpty()) {
-            shared = Arrays.mismatch(term, 0, termLength, source, start, start + length);
+            shared = Term.commonLength(term, 0, source, start, Math.min(termLength, length));
+            isRepeated = shared == length && shared == termLength;
         }
-        if (shared < 0) {
+        if (isRepeated) {
             putVarlong((nextOffset - offset) << 1);
         } else {
             int added = length - shared;

@@ -5,9 +5,9 @@ import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.DiskFile;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.PriorityQueue;
 
 /**
  * Merges adjacent runs into a new one, in short steps. It holds no open file and no buffer between steps, so any number of merges can be
@@ -69,7 +69,11 @@ final class Merge {
     /** Reads the entries of all sources in ascending order, during one step. */
     private final class Cursors implements RunWriter.Entries, AutoCloseable {
         private final List<DiskFile> files = new ArrayList<>();
-        private final PriorityQueue<Cursor> queue = new PriorityQueue<>(Cursor::compare);
+
+        /** The cursors that have entries left, sorted by their current entries. With so few, insertion is faster than a heap. */
+        private final Cursor[] sorted = new Cursor[sources.size()];
+
+        private int count;
 
         void open(Disk disk, Path directory) {
             for (int source = 0; source < sources.size(); source++) {
@@ -78,27 +82,36 @@ final class Merge {
                     files.add(disk.open(directory.resolve(run.name()), Disk.OpenMode.READ));
                     Cursor cursor = new Cursor(source, files.getLast());
                     if (cursor.next()) {
-                        queue.add(cursor);
+                        sorted[count++] = cursor;
                     }
                 }
             }
+            Arrays.sort(sorted, 0, count, (a, b) -> a.leaf.compareTo(b.leaf));
         }
 
         @Override
         public boolean fill(Block target) {
-            while (!queue.isEmpty() && !target.isFull()) {
-                Cursor least = queue.remove();
-                Cursor second = queue.peek();
-                boolean hasNext;
-                do {
-                    least.copyTo(target);
-                    hasNext = least.next();
-                } while (hasNext && !target.isFull() && (second == null || least.staysBefore(second)));
-                if (hasNext) {
-                    queue.add(least);
+            while (count > 0 && !target.isFull()) {
+                Cursor least = sorted[0];
+                least.copyTo(target);
+                if (!least.next()) {
+                    System.arraycopy(sorted, 1, sorted, 0, --count);
+                } else if (!least.leaf.repeatsTerm()) {
+                    // A cursor that repeats its term stays first, because the offset ranges of the sources do not
+                    // overlap.
+                    reinsertFirst();
                 }
             }
-            return !queue.isEmpty();
+            return count > 0;
+        }
+
+        private void reinsertFirst() {
+            Cursor moved = sorted[0];
+            int place = 0;
+            for (; place + 1 < count && sorted[place + 1].leaf.compareTo(moved.leaf) < 0; place++) {
+                sorted[place] = sorted[place + 1];
+            }
+            sorted[place] = moved;
         }
 
         @Override
@@ -141,18 +154,6 @@ final class Merge {
                 target.add(leaf.term(), 0, leaf.termLength(), leaf.offset());
             }
             mergedEntries[source]++;
-        }
-
-        int compare(Cursor other) {
-            return leaf.compareTo(other.leaf.term(), other.leaf.termLength(), other.leaf.offset());
-        }
-
-        /**
-         * Returns true if the current entry precedes that of another cursor, given that the previous entry did. A repeated term needs no
-         * comparison, because the offset ranges of the sources do not overlap.
-         */
-        boolean staysBefore(Cursor other) {
-            return leaf.repeatsTerm() || compare(other) < 0;
         }
     }
 }

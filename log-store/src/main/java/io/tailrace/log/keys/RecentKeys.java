@@ -43,8 +43,8 @@ final class RecentKeys {
             starts = Arrays.copyOf(starts, offsets.length + 1);
         }
         int start = starts[size];
-        if (start + Term.MAX_BYTES > terms.length) {
-            terms = Arrays.copyOf(terms, start + start / 2 + Term.MAX_BYTES);
+        if (start + Term.PADDED_BYTES > terms.length) {
+            terms = Arrays.copyOf(terms, start + start / 2 + Term.PADDED_BYTES);
         }
         offsets[size++] = offset;
         starts[size] = start + Term.write(buffer, position, length, terms, start);
@@ -125,7 +125,7 @@ final class RecentKeys {
     /** Sorts entries whose terms have {@code equalBytes} in common. It is stable, so equal terms stay in offset order. */
     private void radixSort(int[] entries, int[] spare, int from, int to, int equalBytes) {
         if (to - from < MIN_RADIX_ENTRIES) {
-            insertionSort(entries, from, to, equalBytes);
+            insertionSort(entries, from, to);
             return;
         }
         int depth = commonBytes(entries, from, to, equalBytes);
@@ -141,7 +141,7 @@ final class RecentKeys {
     private int commonBytes(int[] entries, int from, int to, int equalBytes) {
         int common = Term.MAX_BYTES;
         for (int i = from + 1; i < to && common > equalBytes; i++) {
-            common = Math.min(common, mismatch(entries[from], entries[i], equalBytes));
+            common = Math.min(common, mismatch(entries[from], entries[i]));
         }
         return common;
     }
@@ -163,30 +163,26 @@ final class RecentKeys {
         return next;
     }
 
-    private void insertionSort(int[] entries, int from, int to, int equalBytes) {
+    private void insertionSort(int[] entries, int from, int to) {
         for (int i = from + 1; i < to; i++) {
             int entry = entries[i];
             int place = i;
-            for (; place > from && isLess(entry, entries[place - 1], equalBytes); place--) {
+            for (; place > from && isLess(entry, entries[place - 1]); place--) {
                 entries[place] = entries[place - 1];
             }
             entries[place] = entry;
         }
     }
 
-    private boolean isLess(int entry, int other, int equalBytes) {
-        int depth = mismatch(entry, other, equalBytes);
+    private boolean isLess(int entry, int other) {
+        int depth = mismatch(entry, other);
         return bucket(entry, depth) < bucket(other, depth);
     }
 
     /** Returns the first depth at which two terms differ, or at which one ends. */
-    private int mismatch(int entry, int other, int equalBytes) {
+    private int mismatch(int entry, int other) {
         int length = Math.min(starts[entry + 1] - starts[entry], starts[other + 1] - starts[other]);
-        int depth = equalBytes;
-        while (depth < length && terms[starts[entry] + depth] == terms[starts[other] + depth]) {
-            depth++;
-        }
-        return depth;
+        return Term.commonLength(terms, starts[entry], terms, starts[other], length);
     }
 
     private int bucket(int entry, int depth) {

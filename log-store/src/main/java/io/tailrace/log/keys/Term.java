@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log.keys;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -20,6 +23,11 @@ record Term(byte[] bytes, boolean isPrefix) {
 
     static final int MAX_BYTES = MAX_PREFIX_BYTES + Integer.BYTES;
 
+    /** The room that an array must have from the start of a term, because {@link #commonLength} reads whole words. */
+    static final int PADDED_BYTES = Math.ceilDiv(MAX_BYTES, Long.BYTES) * Long.BYTES;
+
+    private static final VarHandle WORDS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+
     private static final Comparator<Term> ORDER = (a, b) -> Arrays.compareUnsigned(a.bytes, b.bytes);
 
     /** Writes the term of the key that has this position and length in a buffer, and returns the term's length. */
@@ -32,6 +40,20 @@ record Term(byte[] bytes, boolean isPrefix) {
         hash.update(buffer.slice(position, length));
         ByteBuffer.wrap(target).putInt(start + MAX_PREFIX_BYTES, (int) hash.getValue());
         return MAX_BYTES;
+    }
+
+    /**
+     * Returns the length of the common prefix of two terms, up to {@code maxLength}. For short terms this is faster than
+     * {@link Arrays#mismatch}. Both arrays must have {@link #PADDED_BYTES} from the start of their term.
+     */
+    static int commonLength(byte[] one, int oneStart, byte[] other, int otherStart, int maxLength) {
+        for (int i = 0; i < maxLength; i += Long.BYTES) {
+            long difference = (long) WORDS.get(one, oneStart + i) ^ (long) WORDS.get(other, otherStart + i);
+            if (difference != 0) {
+                return Math.min(maxLength, i + Long.numberOfLeadingZeros(difference) / Byte.SIZE);
+            }
+        }
+        return maxLength;
     }
 
     /** Returns the terms of a query in ascending order, so that neighbours share block reads. */
