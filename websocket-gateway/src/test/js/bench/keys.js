@@ -1,27 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 // Measures reads by key on Linux, for docs/benchmarks.md. It starts each server on loopback in a temporary directory. After ../check:
 //
-//   node keys.js [costs] [growth] [reconnects] [revocation] [nats] [centrifugo]
+//   node keys.js [costs] [growth] [reconnects] [connections] [revocation] [nats] [centrifugo]
 //
 // nats-server and centrifugo must be on the PATH. SCALE=0.1 makes all inputs a tenth as large, and KEYS sets the number of keys.
-// THREADS=1 prints the CPU seconds of each kind of thread before each result.
+// TLS=1 encrypts the HTTP port of a single Tailrace node, with a certificate from openssl. THREADS=1 prints the CPU seconds of each kind of thread
+// before each result.
 
 import { execFileSync, fork, spawn } from 'node:child_process';
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { Agent, request } from 'node:http';
+import * as plain from 'node:http';
+import * as secure from 'node:https';
 import { createConnection, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { createSecureContext } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { WebSocket } from 'ws';
 
 const TAILRACE = fileURLToPath(new URL('../../../../../bin/tailrace', import.meta.url));
+const TLS = Boolean(process.env.TLS);
+const { Agent, request } = TLS ? secure : plain;
 const SCALE = Number(process.env.SCALE ?? 1);
 const KEYS = Number(process.env.KEYS ?? 1_000_000 * SCALE);
 const PAGES = 10_000 * SCALE;
+const CONNECTIONS = 2_000 * SCALE;
 const LOOKUPS = 10_000 * SCALE;
 const LOOKUP_PASS_MS = 8_000;
 const WARM_UP_LOOKUPS = 100_000 * SCALE;
@@ -67,15 +73,28 @@ async function freePort() {
 
 process.on('SIGTERM', () => process.exit(1)).on('SIGINT', () => process.exit(1)); // so that the servers are killed
 
+/** Returns the TLS context of all clients. One for each connection would cost more than the server's handshake. */
+const trust = () => (trust.context ??= createSecureContext({ ca: process.env.CERTIFICATE }));
+
 const agent = new Agent({ keepAlive: true });
 
 function http(port, path, body, headers, through = agent) {
   return new Promise((resolve, reject) => {
-    request({ host: '127.0.0.1', port, path, agent: through, method: body ? 'POST' : 'GET', headers: { 'content-type': 'application/json', ...headers } }, (response) => {
+    request({ host: '127.0.0.1', port, secureContext: trust(), path, agent: through, method: body ? 'POST' : 'GET', headers: { 'content-type': 'application/json', ...headers } }, (response) => {
       let text = '';
       response.on('data', (piece) => (text += piece)).on('end', () => (response.statusCode < 300 ? resolve(text) : reject(new Error(`${path}: ${text}`))));
     }).on('error', reject).end(body && JSON.stringify(body));
   });
+}
+
+const openSocket = (url) => new WebSocket(TLS ? url.replace('ws:', 'wss:') : url, { perMessageDeflate: false, secureContext: trust() });
+
+/** Writes a key and a certificate for loopback, makes this process and its children trust it, and returns the node's setting for it. */
+function certify(dir) {
+  const pem = execFileSync('openssl', ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-subj', '/CN=localhost', '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', '-'], { encoding: 'utf8', stdio: 'pipe' });
+  process.env.CERTIFICATE = pem.slice(pem.indexOf('-----BEGIN CERTIFICATE'));
+  writeFileSync(join(dir, 'server.pem'), pem);
+  return `listener.name.http.ssl.keystore.location=${join(dir, 'server.pem')}`;
 }
 
 /** A server's process, and what the kernel counts for it. */
@@ -174,7 +193,7 @@ async function deliveries(name, server, listen, publish) {
 
 /** Opens a WebSocket, sends a greeting, and resolves when a message contains `ready`. Later messages count the values in them. */
 function listener(url, greeting, ready, onValues, onText = () => {}) {
-  const socket = new WebSocket(url, { perMessageDeflate: false });
+  const socket = openSocket(url);
   return new Promise((resolve, reject) => {
     socket.on('error', reject).on('open', () => greeting.forEach((it) => socket.send(it))).on('message', (message) => {
       const text = String(message);
@@ -215,7 +234,7 @@ class Page {
   #connect(length) {
     const tokens = Object.values(this.#tokens);
     const sub = { type: 'sub', id: 1, topic: 'inbox', filter: { key: this.key }, from: this.values.length > 0 ? { tokens } : { last: 50 }, credit: { records: 1000, bytes: 1 << 20 } };
-    const socket = (this.socket = new WebSocket(`ws://127.0.0.1:${this.port}/v1/socket`, { perMessageDeflate: false }));
+    const socket = (this.socket = openSocket(`ws://127.0.0.1:${this.port}/v1/socket`));
     return new Promise((resolve, reject) => {
       socket.on('open', () => [{ type: 'hello', token: this.token }, sub].forEach((it) => socket.send(JSON.stringify(it))));
       socket.on('error', () => {}).on('close', () => resolve(false)).on('message', (message) => {
@@ -234,7 +253,7 @@ class Page {
 
 async function tailrace(dir, part) {
   const [kafka, web] = [await freePort(), await freePort()];
-  const settings = [`log.dirs=${dir}`, `listeners=PLAINTEXT://127.0.0.1:${kafka}`, `http.port=${web}`, 'cluster.secret=the secret of a benchmark'].flatMap((it) => ['-o', it]);
+  const settings = [`log.dirs=${dir}`, `listeners=PLAINTEXT://127.0.0.1:${kafka}`, `http.port=${web}`, 'cluster.secret=the secret of a benchmark', ...(TLS ? [certify(dir)] : [])].flatMap((it) => ['-o', it]);
   const start = () => Server.start(TAILRACE, ['start', ...settings], web, '/readyz');
   let node = await start();
   const create = (name, partitions = 6) => http(web, '/v1/admin/topics', { name, partitions });
@@ -347,8 +366,31 @@ async function tailrace(dir, part) {
     many.close();
   }
 
+  /** Opens many WebSockets, and then many event streams, 2,000 in a second. Each waits for the records of its own key. */
+  async function connections() {
+    const open = {
+      WebSockets: (key) => listener(`ws://127.0.0.1:${web}/v1/socket`, [{ type: 'hello' }, { type: 'sub', id: 1, topic: 'live', filter: { key } }].map((it) => JSON.stringify(it)), 'subbed', () => {}),
+      'event streams': (key) => new Promise((resolve, reject) => {
+        request({ host: '127.0.0.1', port: web, secureContext: trust(), agent: false, path: `/v1/topics/live/records?filter=${encodeURIComponent(JSON.stringify({ key }))}` },
+          (response) => (response.statusCode === 200 ? resolve(response.on('error', () => {}).resume()) : reject(new Error(`status ${response.statusCode}`)))).on('error', reject).end();
+      }),
+    };
+    for (const [kind, connect] of Object.entries(open)) {
+      await storm(`${CONNECTIONS} ${kind} connect`, async () => {
+        const errors = [];
+        const ms = await Promise.all(times(CONNECTIONS, async (i) => {
+          await sleep(i / 2); // so that this process can answer the first handshakes while it begins others
+          return timed(() => connect(`user${i}`).catch((error) => errors.push(error.message)));
+        }));
+        new Set(errors).forEach((it) => console.log(`  error: ${it}`));
+        return { failed: errors.length, ...percentiles(ms) };
+      });
+    }
+  }
+
   await Promise.all([create('inbox'), create('live'), create('tiny', 1)]);
   await http(web, '/v1/topics/tiny/records', times(5, (i) => ({ key: 'a', value: i })));
+  if (part === 'connections') return connections().then(() => node.stop());
   await produce('inbox', 3 * PAGES, (i) => `page${i % PAGES}`);
   await fill('inbox', 1);
   await indexed('inbox');
@@ -483,7 +525,7 @@ async function centrifugo(dir) {
   await server.stop();
 }
 
-const PARTS = { costs: tailrace, growth: tailrace, reconnects: tailrace, revocation, nats, centrifugo };
+const PARTS = { costs: tailrace, growth: tailrace, reconnects: tailrace, connections: tailrace, revocation, nats, centrifugo };
 
 async function run(parts) {
   for (const part of parts) {
