@@ -4,6 +4,7 @@ package io.tailrace.gateway.server;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.EventLoop;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -12,28 +13,36 @@ import java.util.concurrent.TimeUnit;
  * sets up all queued connections before it polls its sockets again, so a mass reconnect would stall the connections
  * that are already open. While accepting is stopped, new connections wait in the kernel's backlog.
  *
- * <p>A connection counts as pending only until its event loop has polled once, regardless of what the client does. So
- * clients that never finish their TLS handshake do not block others. This handler runs on the event loop of the
- * listening socket.
+ * <p>A connection counts as pending only until its event loop has polled once and has worked off the TLS handshakes that
+ * were queued by then, regardless of what the client does. So clients that never finish their TLS handshake do not block
+ * others. This handler runs on the event loop of the listening socket.
  */
 final class AcceptPacer extends ChannelInboundHandlerAdapter {
 
     static final int MAX_PENDING = 256;
 
+    /** The limit for a port with TLS. It is lower, so that the queued handshakes finish before their timeout even on a busy node. */
+    static final int MAX_PENDING_WITH_TLS = 32;
+
     private static final String NAME = "acceptPacer";
 
+    private final int maxPending;
     private int pending;
+
+    AcceptPacer(int maxPending) {
+        this.maxPending = maxPending;
+    }
 
     /**
      * Adds a pacer to the listening socket that accepted this connection, unless it already has one. Vert.x exposes the
      * listening socket only as the parent of a connection.
      */
-    static void install(Channel connection) {
+    static void install(Channel connection, int maxPending) {
         Channel listening = connection.parent();
         if (listening != null && listening.pipeline().get(NAME) == null) {
             listening.eventLoop().execute(() -> {
                 if (listening.pipeline().get(NAME) == null) {
-                    listening.pipeline().addFirst(NAME, new AcceptPacer());
+                    listening.pipeline().addFirst(NAME, new AcceptPacer(maxPending));
                 }
             });
         }
@@ -46,16 +55,17 @@ final class AcceptPacer extends ChannelInboundHandlerAdapter {
         if (!connection.isOpen()) {
             return; // The server is stopping, so no event loop has taken the connection.
         }
-        ScheduledFuture<?> unused = connection
-                .eventLoop()
-                .schedule(() -> listening.executor().execute(() -> settled(listening)), 0, TimeUnit.NANOSECONDS);
-        if (++pending >= MAX_PENDING) {
+        EventLoop loop = connection.eventLoop();
+        Runnable settle = () -> listening.executor().execute(() -> settled(listening));
+        ScheduledFuture<?> unused =
+                loop.schedule(() -> TlsHandshakeQueue.of(loop).afterQueuedSteps(settle), 0, TimeUnit.NANOSECONDS);
+        if (++pending >= maxPending) {
             listening.channel().config().setAutoRead(false);
         }
     }
 
     private void settled(ChannelHandlerContext listening) {
-        if (--pending == MAX_PENDING / 2 && listening.channel().isOpen()) {
+        if (--pending == maxPending / 2 && listening.channel().isOpen()) {
             listening.channel().config().setAutoRead(true);
         }
     }

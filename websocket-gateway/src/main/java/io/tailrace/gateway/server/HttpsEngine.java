@@ -3,6 +3,7 @@ package io.tailrace.gateway.server;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.ApplicationProtocolNegotiator;
 import io.netty.handler.ssl.ClientAuth;
@@ -11,6 +12,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.vertx.core.net.JdkSSLEngineOptions;
 import io.vertx.core.spi.tls.SslContextFactory;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import javax.net.ssl.KeyManagerFactory;
@@ -18,6 +20,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSessionContext;
 import javax.net.ssl.TrustManagerFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The JVM's TLS engine for an HTTP port, extended to respond to clients that send plain HTTP. These are recognized by
@@ -126,13 +129,13 @@ final class HttpsEngine extends JdkSSLEngineOptions {
 
         @Override
         protected SslHandler newHandler(ByteBufAllocator allocator, boolean startTls, Executor tasks) {
-            return new Handler(newEngine(allocator), startTls, tasks);
+            return new Handler(newEngine(allocator), startTls);
         }
 
         @Override
         protected SslHandler newHandler(
                 ByteBufAllocator allocator, String peerHost, int peerPort, boolean startTls, Executor tasks) {
-            return new Handler(newEngine(allocator, peerHost, peerPort), startTls, tasks);
+            return new Handler(newEngine(allocator, peerHost, peerPort), startTls);
         }
     }
 
@@ -142,10 +145,23 @@ final class HttpsEngine extends JdkSSLEngineOptions {
      */
     private static final class Handler extends SslHandler {
 
+        private final HandshakeSteps steps;
         private boolean isTls;
 
-        Handler(SSLEngine engine, boolean startTls, Executor tasks) {
-            super(engine, startTls, tasks);
+        Handler(SSLEngine engine, boolean startTls) {
+            this(engine, startTls, new HandshakeSteps());
+        }
+
+        private Handler(SSLEngine engine, boolean startTls, HandshakeSteps steps) {
+            super(engine, startTls, steps);
+            this.steps = steps;
+        }
+
+        @Override
+        public void handlerAdded(ChannelHandlerContext channel) throws Exception {
+            steps.channel = channel.channel();
+            AcceptPacer.install(channel.channel(), AcceptPacer.MAX_PENDING_WITH_TLS);
+            super.handlerAdded(channel);
         }
 
         @Override
@@ -158,6 +174,27 @@ final class HttpsEngine extends JdkSSLEngineOptions {
                 isTls = true;
             }
             super.decode(channel, in, out);
+        }
+    }
+
+    /** Passes the expensive steps of one connection's handshake to the {@link TlsHandshakeQueue} of its event loop. */
+    private static final class HandshakeSteps implements Executor {
+
+        /** The connection; null until its handler is in the pipeline, which is before the first step. */
+        private @Nullable Channel channel;
+
+        private boolean hasBegun;
+
+        @Override
+        public void execute(Runnable step) {
+            Channel connection = Objects.requireNonNull(channel);
+            Runnable ifStillOpen = () -> {
+                if (connection.isActive()) {
+                    step.run();
+                }
+            };
+            TlsHandshakeQueue.of(connection.eventLoop()).addStep(ifStillOpen, !hasBegun);
+            hasBegun = true;
         }
     }
 }

@@ -82,7 +82,7 @@ public final class Listener {
         this.server = vertx.createHttpServer(options(rules.tls()));
         server.connectionHandler(connection -> {
             if (connection instanceof HttpServerConnection known) {
-                AcceptPacer.install(known.channelHandlerContext().channel());
+                AcceptPacer.install(known.channelHandlerContext().channel(), AcceptPacer.MAX_PENDING);
             }
             served.newcomers().handle(connection);
         });

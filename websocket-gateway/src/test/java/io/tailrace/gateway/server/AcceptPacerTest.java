@@ -12,7 +12,7 @@ final class AcceptPacerTest {
 
     @Test
     void acceptsAgainWhenTheEventLoopsHaveReachedHalfOfTheConnections() {
-        EmbeddedChannel listening = new EmbeddedChannel(new AcceptPacer());
+        EmbeddedChannel listening = new EmbeddedChannel(new AcceptPacer(AcceptPacer.MAX_PENDING));
         List<EmbeddedChannel> accepted = new ArrayList<>();
         for (int i = 0; i < AcceptPacer.MAX_PENDING; i++) {
             assertThat(listening.config().isAutoRead()).isTrue();
