@@ -118,6 +118,8 @@ public final class Listener {
                 handshakes.onRequest(request);
             } else if (RegistrySite.isFor(request)) {
                 registry.handle(request);
+            } else if (Handshakes.opensEventStream(request)) {
+                handshakes.onEventStream(request, router);
             } else {
                 router.handle(request);
             }

@@ -15,8 +15,10 @@ import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.wire.DeflateOffer;
 import io.tailrace.gateway.wire.Inflate;
 import io.vertx.core.Future;
+import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.ServerWebSocket;
 import io.vertx.core.internal.ContextInternal;
@@ -25,6 +27,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,6 +65,9 @@ public final class Handshakes {
 
     /** The close code for a page of an origin that is not allowed. Clients do not reconnect after it. */
     private static final short FORBIDDEN_ORIGIN = 4403;
+
+    /** Matches the query parameters with which a request for records gets a finite list instead of a stream. */
+    private static final Pattern ASKS_FOR_LIST = Pattern.compile("(^|&)(last|limit)=");
 
     private final Vertx vertx;
     private final LoopDependencies shared;
@@ -162,6 +168,33 @@ public final class Handshakes {
         queue.handshake(() -> {
             if (!request.response().closed()) {
                 open(request, spoken);
+            }
+        });
+    }
+
+    /** Returns true for a request that opens a stream of server-sent events. Not all clients say that in an Accept header. */
+    public static boolean opensEventStream(HttpServerRequest request) {
+        String path = request.path();
+        String query = request.query();
+        return HttpMethod.GET.equals(request.method())
+                && path != null
+                && path.endsWith("/records")
+                && path.startsWith("/v1/topics/")
+                && (query == null || !ASKS_FOR_LIST.matcher(query).find());
+    }
+
+    /**
+     * Handles the request for an event stream in turn with the WebSocket handshakes, as it costs as much. If the queue is full, the
+     * request is handled at once, because a browser does not reconnect an event stream after an error status.
+     */
+    public void onEventStream(HttpServerRequest request, Handler<HttpServerRequest> handler) {
+        if (queue.isFull()) {
+            handler.handle(request);
+            return;
+        }
+        queue.handshake(() -> {
+            if (!request.response().closed()) {
+                handler.handle(request);
             }
         });
     }
