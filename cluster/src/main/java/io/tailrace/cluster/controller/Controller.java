@@ -258,7 +258,7 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
     }
 
     private void appendFailed(AppendFailed it, List<ControllerEffect> effects) {
-        if (state == State.LEADING) {
+        if (state == State.LEADING && it.term() == term) {
             abandon("The change could not be written to the metadata log: " + it.reason(), effects);
             publish(committed.withController(NO_NODE), effects);
             effects.add(new Resign(it.reason()));
@@ -268,7 +268,7 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
     private void flush(List<ControllerEffect> effects) {
         if (outbox.isIdle()) {
             reply(outbox.answersInFront(), effects);
-            outbox.nextEntry().ifPresent(entry -> effects.add(new Append(entry)));
+            outbox.nextEntry().ifPresent(entry -> effects.add(new Append(term, entry)));
         }
     }
 

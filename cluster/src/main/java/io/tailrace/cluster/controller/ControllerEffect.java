@@ -9,10 +9,10 @@ import io.tailrace.cluster.metadata.LogPosition;
 public sealed interface ControllerEffect {
 
     /**
-     * Append one entry to the metadata log. There is never a second one before the first came back as
+     * Append one entry to the metadata log. A term never has a second one before the first came back as
      * {@link ControllerEvent.Committed} or {@link ControllerEvent.AppendFailed}.
      */
-    record Append(byte[] entry) implements ControllerEffect {}
+    record Append(long term, byte[] entry) implements ControllerEffect {}
 
     /**
      * Answer a request.

@@ -53,5 +53,5 @@ public sealed interface ControllerEvent {
     record Restored(LogPosition position, byte[] snapshot) implements ControllerEvent {}
 
     /** A {@link ControllerEffect.Append} failed, or its outcome is unknown. */
-    record AppendFailed(String reason) implements ControllerEvent {}
+    record AppendFailed(long term, String reason) implements ControllerEvent {}
 }

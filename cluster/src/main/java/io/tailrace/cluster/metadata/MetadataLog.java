@@ -20,12 +20,13 @@ public interface MetadataLog extends AutoCloseable {
     void start(Listener listener) throws IOException;
 
     /**
-     * Appends one entry, if this node leads the log. Entries are applied whole.
+     * Appends one entry, if this node leads the log in the given term. Entries are applied whole.
      *
+     * @param term the term in which the entry was decided. A leader may have been replaced and elected again since then
      * @return its index, once it is committed; fails if this node does not lead, or if the outcome is unknown. The listener gets
      *     every committed entry, even if this stage failed. Completes on a thread of the log, which must not be blocked
      */
-    CompletionStage<Long> append(byte[] entry);
+    CompletionStage<Long> append(long term, byte[] entry);
 
     /**
      * Gives up the leadership of the metadata log. If a voter has responded recently, leadership is transferred to it

@@ -131,9 +131,24 @@ class ControllerTest {
     }
 
     @Test
+    void bindsEachEntryToItsTermAndIgnoresTheFailureOfAnEarlierOne() {
+        harness.submit(create(topic("a", 1, 1)));
+        harness.loseUnderWay();
+        harness.step(new LeadershipChanged(5, ControllerHarness.NODE));
+
+        assertThat(harness.step(new AppendFailed(1, "earlier term"))).isEmpty();
+
+        harness.created("b", 1, 1);
+        assertThat(harness.effects)
+                .filteredOn(Append.class::isInstance)
+                .extracting(it -> ((Append) it).term())
+                .endsWith(1L, 5L);
+    }
+
+    @Test
     void resignsAndDecidesNothingAfterAFailedAppend() {
         long request = harness.submit(create(topic("t", 1, 1)));
-        List<ControllerEffect> effects = harness.step(new AppendFailed("disk"));
+        List<ControllerEffect> effects = harness.step(new AppendFailed(1, "disk"));
         assertThat(refusal(request)).isEqualTo(Errors.NOT_CONTROLLER);
         assertThat(effects).contains(new Resign("disk"));
         assertThat(refusal(harness.submit(create(topic("u", 1, 1))))).isEqualTo(Errors.NOT_CONTROLLER);

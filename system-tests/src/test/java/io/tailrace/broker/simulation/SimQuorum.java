@@ -229,8 +229,11 @@ final class SimQuorum {
 
         /** Makes a change after a round trip, if this node still leads the same term with a majority. */
         private <T> CompletionStage<T> asLeader(Supplier<T> change) {
+            return asLeader(knownTerm, change);
+        }
+
+        private <T> CompletionStage<T> asLeader(long requestTerm, Supplier<T> change) {
             CompletableFuture<T> result = new CompletableFuture<>();
-            long requestTerm = knownTerm;
             lastChangeNanos = Math.max(lastChangeNanos, scheduler.nowNanos() + 2 * network.latencyNanos());
             scheduler.afterNanos(lastChangeNanos - scheduler.nowNanos(), () -> {
                 boolean leads = equals(leader) && term == requestTerm;
@@ -246,8 +249,8 @@ final class SimQuorum {
         }
 
         @Override
-        public CompletionStage<Long> append(byte[] entry) {
-            return asLeader(() -> {
+        public CompletionStage<Long> append(long entryTerm, byte[] entry) {
+            return asLeader(entryTerm, () -> {
                 log.add(new Entry(new LogPosition(term, log.size()), entry));
                 replicate();
                 return log.size() - 1L;

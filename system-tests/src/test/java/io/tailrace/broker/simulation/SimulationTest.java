@@ -78,6 +78,7 @@ class SimulationTest {
         "661, a damaged replica returns last, or replays a corrupt transaction marker",
         "707, a second crash loses a leader epoch that the first recovery has found in the batches",
         "768, a group member gets the error of a fenced transaction marker",
+        "1881, an entry of a controller's earlier term is committed after its next election",
         "2820, a fetched offset does not count as progress under overload",
     })
     void passesASeedThatOnceFailed(long seed, String fault) {

@@ -303,9 +303,9 @@ public final class ControllerVerticle extends VerticleBase {
     private void append(Append it) {
         // Only a failure needs handling here. After a success, the log delivers the entry to this node's listener, as
         // to all others.
-        log.append(it.entry()).whenComplete((index, failure) -> {
+        log.append(it.term(), it.entry()).whenComplete((index, failure) -> {
             if (failure != null) {
-                context().runOnContext(any -> take(new AppendFailed(String.valueOf(failure.getMessage()))));
+                context().runOnContext(any -> take(new AppendFailed(it.term(), String.valueOf(failure.getMessage()))));
             }
         });
     }

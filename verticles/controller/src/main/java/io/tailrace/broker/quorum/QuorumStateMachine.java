@@ -16,6 +16,7 @@ import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -25,6 +26,7 @@ import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.MD5FileUtil;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +36,14 @@ import org.jspecify.annotations.Nullable;
  * applies entries on its own thread and may lag, so a snapshot is taken at the listener's position.
  */
 final class QuorumStateMachine extends BaseStateMachine {
+
+    /** An entry that this node may append only as the leader of {@code term}. The term is not stored with it. */
+    record Entry(long term, ByteString content) implements Message {
+        @Override
+        public ByteString getContent() {
+            return content;
+        }
+    }
 
     private final MetadataLog.Listener listener;
     private final Runnable onApplied;
@@ -91,6 +101,16 @@ final class QuorumStateMachine extends BaseStateMachine {
         byte[] bytes = Files.readAllBytes(snapshot.getFile().getPath());
         listener.onRestored(new LogPosition(snapshot.getTerm(), snapshot.getIndex()), bytes);
         setLastAppliedTermIndex(snapshot.getTermIndex());
+    }
+
+    /** Ratis calls this on the leader under its server's lock, so the term cannot change before the append. */
+    @Override
+    public TransactionContext preAppendTransaction(TransactionContext transaction) throws IOException {
+        if (transaction.getClientRequest().getMessage() instanceof Entry entry && entry.term() != term()) {
+            boolean stepsDown = false;
+            throw new StateMachineException("the entry was decided in the earlier term " + entry.term(), stepsDown);
+        }
+        return transaction;
     }
 
     @Override

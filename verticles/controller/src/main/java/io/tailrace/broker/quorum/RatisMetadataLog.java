@@ -32,7 +32,6 @@ import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.protocol.ClientId;
-import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
@@ -166,7 +165,7 @@ public final class RatisMetadataLog implements MetadataLog {
     }
 
     @Override
-    public CompletionStage<Long> append(byte[] entry) {
+    public CompletionStage<Long> append(long term, byte[] entry) {
         RaftServer running = server;
         if (running == null) {
             return CompletableFuture.failedFuture(new IllegalStateException("the metadata log is not started"));
@@ -176,7 +175,7 @@ public final class RatisMetadataLog implements MetadataLog {
                 .setServerId(running.getId())
                 .setGroupId(groupId)
                 .setCallId(nextCall.getAndIncrement())
-                .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(entry)))
+                .setMessage(new QuorumStateMachine.Entry(term, UnsafeByteOperations.unsafeWrap(entry)))
                 .setType(RaftClientRequest.writeRequestType())
                 .build();
         return ask(() -> running.submitClientRequestAsync(request)).thenApply(RatisMetadataLog::committed);

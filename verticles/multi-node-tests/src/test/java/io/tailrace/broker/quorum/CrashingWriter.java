@@ -20,7 +20,7 @@ final class CrashingWriter {
         int next = listener.texts().size();
         System.out.println("has " + next);
         while (true) {
-            log.append(Integer.toString(next).getBytes(StandardCharsets.UTF_8))
+            log.append(log.describe().term(), Integer.toString(next).getBytes(StandardCharsets.UTF_8))
                     .toCompletableFuture()
                     .get();
             System.out.println(next++);

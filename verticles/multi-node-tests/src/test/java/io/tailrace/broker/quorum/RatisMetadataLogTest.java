@@ -64,6 +64,22 @@ class RatisMetadataLogTest {
         }
     }
 
+    @Test
+    void rejectsAnEntryOfAnEarlierTermAndKeepsLeading() throws Exception {
+        RecordingListener listener = new RecordingListener();
+        try (RatisMetadataLog log = alone(NEVER)) {
+            log.start(listener);
+            listener.await(() -> listener.leader() == 1);
+            long term = log.describe().term();
+
+            assertThatThrownBy(log.append(term - 1, new byte[] {'a'}).toCompletableFuture()::get)
+                    .hasMessageContaining("earlier term");
+
+            log.append(term, new byte[] {'b'}).toCompletableFuture().get();
+            assertThat(listener.texts()).containsExactly("b");
+        }
+    }
+
     /** Where Ratis puts it. */
     private static Path emptyTheVote(Path dir) throws IOException {
         try (Stream<Path> files = Files.find(dir, 5, (path, any) -> path.endsWith(KeptVote.THEIRS))) {
@@ -206,10 +222,11 @@ class RatisMetadataLogTest {
             while (segmentsFromTheStart() > 1) {
                 assertThat(count).as("entries, and others still have the first").isLessThan(2_000);
                 RatisMetadataLog leader = quorum.log(quorum.leaderId());
-                CompletableFuture.allOf(
-                                Stream.generate(() -> leader.append(entry).toCompletableFuture())
-                                        .limit(50)
-                                        .toArray(CompletableFuture[]::new))
+                CompletableFuture.allOf(Stream.generate(
+                                        () -> leader.append(leader.describe().term(), entry)
+                                                .toCompletableFuture())
+                                .limit(50)
+                                .toArray(CompletableFuture[]::new))
                         .get(60, TimeUnit.SECONDS);
                 count += 50;
             }

@@ -150,7 +150,7 @@ final class TestQuorum implements AutoCloseable {
     }
 
     static void append(RatisMetadataLog log, String text) throws Exception {
-        long index = log.append(text.getBytes(StandardCharsets.UTF_8))
+        long index = log.append(log.describe().term(), text.getBytes(StandardCharsets.UTF_8))
                 .toCompletableFuture()
                 .get(30, TimeUnit.SECONDS);
         if (index <= 0) {
