@@ -94,17 +94,26 @@ final class Block {
     /** Loads a block, and puts the cursor before its first entry. */
     void read(DiskFile file, Run run, int number) {
         baseOffset = run.from();
-        load(file, number, run.hasRestarts());
+        if (!load(file, number, run.hasRestarts())) {
+            throw damaged(number, "the key index file " + run.name());
+        }
     }
 
     /** Like {@link #read}, for a block of the unfinished run for which this block was created. */
     void readBack(DiskFile file, int number) {
-        load(file, number, true);
+        if (!load(file, number, true)) {
+            throw damaged(number, "a new key index file");
+        }
     }
 
-    private void load(DiskFile file, int number, boolean hasRestarts) {
+    private static StorageException damaged(int number, String file) {
+        return new StorageException(StorageException.Kind.CORRUPT, "block " + number + " of " + file + " is damaged");
+    }
+
+    /** Returns false if the block is incomplete or fails its checksum. */
+    private boolean load(DiskFile file, int number, boolean hasRestarts) {
         if (file.read(fields.clear(), (long) number * BYTES) != BYTES || fields.getInt(0) != checksum(number)) {
-            throw new StorageException(StorageException.Kind.CORRUPT, "block " + number + " of a key index is damaged");
+            return false;
         }
         end = fields.getShort(END);
         restarts = hasRestarts ? MAX_RESTARTS : 0;
@@ -112,6 +121,7 @@ final class Block {
             restarts--;
         }
         moveTo(0);
+        return true;
     }
 
     /** Puts the cursor before the last restart that is not greater than an entry, or before the first entry. */

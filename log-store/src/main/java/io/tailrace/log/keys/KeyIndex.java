@@ -4,17 +4,10 @@ package io.tailrace.log.keys;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.protocol.record.RecordBatchView;
-import io.tailrace.protocol.record.RecordView;
-import io.tailrace.protocol.record.SnappyBlocks;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
-import org.apache.kafka.common.InvalidRecordException;
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.Record;
-import org.apache.kafka.common.record.internal.RecordBatch;
-import org.apache.kafka.common.utils.internals.BufferSupplier;
-import org.apache.kafka.common.utils.internals.CloseableIterator;
+import java.util.Set;
 
 /**
  * Finds the offsets of keys in one partition. The caller feeds it the log's committed batches in order, and reads the records itself.
@@ -32,6 +25,9 @@ public final class KeyIndex {
 
     /** The buffer is written after this much of the log, however few keys it has, so that a restart rereads little. */
     private static final long MAX_BUFFERED_LOG_BYTES = 64 << 20;
+
+    /** The number of offsets at the end of the index that {@link #matches} compares with the log. */
+    private static final int SAMPLE_OFFSETS = 64;
 
     private final Config config;
     private final RunChain chain;
@@ -117,15 +113,11 @@ public final class KeyIndex {
     /** Indexes whole batches that a read at {@link #endOffset} returned. It stops early, even within a batch, if the index {@link #isFull}. */
     public void add(ByteBuffer batches) {
         RecordBatchView batch = new RecordBatchView().over(batches);
-        try (BufferSupplier buffers = BufferSupplier.create()) {
+        BatchKeys.Visitor adding = (buffer, position, length, offset) ->
+                add(buffer, position, length, offset, batch.partitionLeaderEpoch());
+        try (BatchKeys keys = new BatchKeys(config.recordBytes())) {
             while (!isFull() && batch.next()) {
-                if (batch.nextOffset() <= endOffset) {
-                    continue;
-                }
-                if (!batch.isControl()) {
-                    add(batch, buffers);
-                }
-                if (!isFull()) {
+                if (batch.nextOffset() > endOffset && keys.forEach(batch, adding)) {
                     endOffset = batch.nextOffset();
                     lastEpoch = batch.partitionLeaderEpoch();
                     recentLogBytes += batch.sizeInBytes();
@@ -137,54 +129,50 @@ public final class KeyIndex {
         }
     }
 
-    private void add(RecordBatchView batch, BufferSupplier buffers) {
-        try {
-            if (batch.isCompressed()) {
-                addCompressed(batch, buffers);
-            } else {
-                addUncompressed(batch);
-            }
-        } catch (InvalidRecordException unreadable) {
-            // Readers with the same size limit cannot get past this record either, and they report it.
-        }
-    }
-
-    private void addUncompressed(RecordBatchView batch) {
-        int epoch = batch.partitionLeaderEpoch();
-        for (RecordView record = new RecordView(batch); !isFull() && record.next(); ) {
-            if (record.keyLength() >= 0) {
-                add(batch.buffer(), record.keyPosition(), record.keyLength(), record.offset(), epoch);
-            }
-        }
-    }
-
-    private void addCompressed(RecordBatchView view, BufferSupplier buffers) {
-        SnappyBlocks.check(view);
-        RecordBatch batch =
-                MemoryRecords.readableRecords(view.slice()).batchIterator().next();
-        try (CloseableIterator<Record> records = batch.streamingIterator(buffers, config.recordBytes())) {
-            while (!isFull() && records.hasNext()) {
-                Record record = records.next();
-                if (record.hasKey()) {
-                    ByteBuffer key = record.key();
-                    add(key, key.position(), key.remaining(), record.offset(), batch.partitionLeaderEpoch());
-                }
-            }
-        }
-    }
-
-    private void add(ByteBuffer buffer, int keyPosition, int keyLength, long offset, int epoch) {
+    /** Adds one key, unless its offset is already indexed. Returns false if the index is full. */
+    private boolean add(ByteBuffer buffer, int keyPosition, int keyLength, long offset, int epoch) {
         if (offset >= endOffset) {
             if (recent.heapBytes() >= config.bufferBytes()) {
                 flush();
                 if (isFull()) {
-                    return;
+                    return false;
                 }
             }
             recent.add(buffer, keyPosition, keyLength, offset);
             endOffset = offset + 1;
             lastEpoch = epoch;
         }
+        return true;
+    }
+
+    /** Returns the offset from which the caller must read the batches for {@link #matches}. */
+    public long sampleOffset() {
+        return Math.max(startOffset(), endOffset - SAMPLE_OFFSETS);
+    }
+
+    /**
+     * Returns true if the index has the keys of these batches, as far as they lie in its last offsets. The caller checks this once after
+     * opening the index. It detects files that belong to another log with the same leader epochs, as after a restore of older log files.
+     */
+    public boolean matches(ByteBuffer batches) {
+        long from = sampleOffset();
+        BatchKeys.Visitor isIndexed = (buffer, position, length, offset) ->
+                offset < from || offset >= endOffset || contains(buffer.slice(position, length), offset);
+        try (BatchKeys keys = new BatchKeys(config.recordBytes())) {
+            RecordBatchView batch = new RecordBatchView().over(batches);
+            while (batch.next() && batch.baseOffset() < endOffset) {
+                if (!keys.forEach(batch, isIndexed)) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    private boolean contains(ByteBuffer key, long offset) {
+        return find(new KeyQuery(Set.of(key), Set.of(), offset, offset + 1, true, 1), 0)
+                .filter(hits -> !hits.offsets().isEmpty())
+                .isPresent();
     }
 
     /** Writes the buffer as a run. The chain always has room for it, because the buffer of a full index stays empty. */

@@ -9,7 +9,6 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.wire.SearchScan;
-import io.tailrace.log.LogRead;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.keys.KeyHits;
@@ -36,6 +35,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -85,6 +85,7 @@ public final class KeyIndexes {
     private final MetadataView metadata;
     private final IndexDirectories directories;
     private final KeyIndex.Config config;
+    private final IndexFailures failures = new IndexFailures();
     private final OpenRuns openRuns = new OpenRuns(MAX_OPEN_FILES);
     private final Map<PartitionKey, Follower> open = new HashMap<>();
 
@@ -98,9 +99,7 @@ public final class KeyIndexes {
     private final long cleanTimer;
     private long followTimer = NO_TIMER;
 
-    /** The buffer into which log reads are copied, one at a time; null while no index reads. */
-    private @Nullable ByteBuffer readBuffer;
-
+    private final ReadBuffer readBuffer = new ReadBuffer(READ_BYTES);
     private int readsInFlight;
     private long heapBytes;
     private boolean closed;
@@ -156,6 +155,11 @@ public final class KeyIndexes {
         return find(Map.of(partition, query), maxWaitMs).map(found -> Optional.ofNullable(found.get(partition)));
     }
 
+    /** Returns a text for clients if the disk keeps an index of this topic from being built. */
+    public Optional<String> diskProblem(Uuid topicId) {
+        return failures.describe(topicId);
+    }
+
     /** Stops indexing, and completes when no read is in flight. */
     public Future<Void> close() {
         Promise<Void> done = vertx.getOrCreateContext().promise();
@@ -178,10 +182,7 @@ public final class KeyIndexes {
             }
             return follower;
         } catch (StorageException e) {
-            LOG.warn(
-                    "cannot open a key index, so the log is scanned; partition={} cause={}",
-                    partition.topicPartition(),
-                    e.getMessage());
+            failures.add(partition, e);
             return null;
         }
     }
@@ -193,6 +194,7 @@ public final class KeyIndexes {
             if (!isBusy && (isDeleted || nowMs - follower.usedMs > CLOSE_IDLE_MS)) {
                 open.remove(follower.partition);
                 follower.index.closeFiles();
+                failures.clear(follower.partition);
                 heapBytes -= follower.index.heapBytes();
                 if (isDeleted) {
                     directories.delete(directories.of(follower.partition));
@@ -209,6 +211,7 @@ public final class KeyIndexes {
 
     /** Deletes the indexes of deleted topics and those that nobody uses, and rebuilds those that compaction has made mostly stale. */
     private void clean(long nowMs) {
+        failures.retainTopics(metadata.image().topicNames().keySet());
         directories.deleteUnused(open.keySet(), metadata.image().topicNames().keySet(), nowMs);
         if (!open.isEmpty()) {
             logs.describe()
@@ -245,7 +248,7 @@ public final class KeyIndexes {
             }
         }
         if (readsInFlight == 0) {
-            readBuffer = null;
+            readBuffer.free();
             if (closed) {
                 open.values().forEach(follower -> follower.index.closeFiles());
                 drained.tryComplete();
@@ -263,18 +266,6 @@ public final class KeyIndexes {
         if (!merging.isEmpty()) {
             context.runOnContext(later -> mergeOn());
         }
-    }
-
-    /** Copies and releases the records of a read. The bytes are valid until the next call. */
-    private ByteBuffer copy(LogRead.Records records) {
-        int bytes = records.sizeBytes();
-        if (bytes < READ_BYTES / 2 || bytes > READ_BYTES) {
-            return LogReads.copyAndRelease(records);
-        }
-        if (readBuffer == null) {
-            readBuffer = ByteBuffer.allocate(READ_BYTES);
-        }
-        return LogReads.copyAndRelease(records, readBuffer.clear());
     }
 
     private record Request(KeyQuery query, PendingHits results) {}
@@ -300,7 +291,9 @@ public final class KeyIndexes {
         private long catchUpStartMs;
         private boolean isReading;
         private boolean isMerging;
-        private boolean isFailing;
+
+        /** False until the last keys of the files that were found at the start have been compared with the log. */
+        private boolean isVerified;
 
         /** True while a catch-up waits for a merge, because the index is full. */
         private boolean isPaused;
@@ -308,6 +301,7 @@ public final class KeyIndexes {
         Follower(PartitionKey partition) {
             this.partition = partition;
             this.index = new KeyIndex(directories.disk(), directories.of(partition), config, openRuns);
+            this.isVerified = index.endOffset() == index.startOffset();
         }
 
         private int leaderEpoch() {
@@ -323,7 +317,9 @@ public final class KeyIndexes {
 
         void submit(Request request, long maxWaitMs) {
             usedMs = System.currentTimeMillis();
-            if (covers(request.query())) {
+            // A blocked index is retried by the periodic catch-up, so that requests do not wait for each failing
+            // attempt.
+            if (covers(request.query()) || failures.isBlocked(partition)) {
                 answer(request);
                 return;
             }
@@ -354,7 +350,7 @@ public final class KeyIndexes {
             early.putAll(late);
             late.clear();
             int epoch = leaderEpoch();
-            Position at = new Position(index.endOffset(), index.lastEpoch());
+            Position at = nextRead();
             return context.succeededFuture()
                     .compose(now -> LogReads.ask(logs, partition, at, new ReadGate(1), 0, READ_BYTES))
                     .map(result -> apply(at, epoch, result))
@@ -365,10 +361,14 @@ public final class KeyIndexes {
                     });
         }
 
+        private Position nextRead() {
+            return isVerified ? new Position(index.endOffset(), index.lastEpoch()) : Position.at(index.sampleOffset());
+        }
+
         /** Indexes the result of a read. Returns true if the log has more. */
         private boolean apply(Position at, int epoch, Read.Result result) {
-            ByteBuffer batches = copy(result.records());
-            if (closed || at.offset() != index.endOffset()) {
+            ByteBuffer batches = readBuffer.copyAndRelease(result.records());
+            if (closed || !at.equals(nextRead())) {
                 return true; // the index was reset meanwhile
             }
             if (result.error() == Errors.OFFSET_OUT_OF_RANGE || result.diverging() != null) {
@@ -379,6 +379,16 @@ public final class KeyIndexes {
             if (result.error() != Errors.NONE) {
                 return false; // The waiting requests fall back to scanning, which reports the partition as unavailable
             }
+            if (!isVerified) {
+                if (!index.matches(batches)) {
+                    LOG.warn(
+                            "a key index does not match its log, and is rebuilt; partition={}",
+                            partition.topicPartition());
+                    reset(result.logStartOffset());
+                }
+                isVerified = true;
+                return true;
+            }
             long before = index.heapBytes();
             try {
                 if (!index.retainFrom(result.logStartOffset())) {
@@ -388,6 +398,9 @@ public final class KeyIndexes {
                 checkedEpoch = epoch;
                 emptyUntil = batches.hasRemaining() ? 0 : result.lastStableOffset();
                 index.add(batches);
+                if (index.heapBytes() < before || index.endOffset() >= result.lastStableOffset()) {
+                    failures.clear(partition); // it has written its buffer, or has caught up
+                }
             } finally {
                 heapBytes += index.heapBytes() - before;
             }
@@ -395,7 +408,6 @@ public final class KeyIndexes {
                 Collections.max(open.values(), Comparator.comparingLong(it -> it.index.heapBytes()))
                         .flush();
             }
-            isFailing &= index.isFull();
             return (index.isFull() || index.endOffset() > at.offset()) && index.endOffset() < result.lastStableOffset();
         }
 
@@ -486,18 +498,13 @@ public final class KeyIndexes {
         private void reset(long offset) {
             heapBytes -= index.heapBytes();
             checkedEpoch = NEVER;
+            isVerified = true;
             emptyUntil = 0;
             index.reset(offset);
         }
 
         private void onFailure(Throwable failure) {
-            if (!isFailing) {
-                LOG.warn(
-                        "a key index failed, so the log is scanned until it is rebuilt; partition={}",
-                        partition.topicPartition(),
-                        failure);
-            }
-            isFailing = true;
+            failures.add(partition, failure);
             if (failure instanceof StorageException e && e.kind() != StorageException.Kind.NO_SPACE) {
                 try {
                     reset(0);

@@ -26,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
@@ -102,6 +103,11 @@ public final class LogSearch {
             }
         }
         return keys.find(queries, maxWaitMs);
+    }
+
+    /** See {@link KeyIndexes#diskProblem}. */
+    public Optional<String> indexProblem(TopicImage topic) {
+        return keys.diskProblem(topic.id());
     }
 
     /**

@@ -58,7 +58,7 @@ record ValueResource(LoopDependencies shared) {
         shared.history()
                 .newest(
                         new History.Request(topic, partitions, scan, 1, () -> !response.closed()),
-                        result -> respond(ctx, result))
+                        result -> respond(ctx, topic, result))
                 .onFailure(failure -> LargeAnswer.fail(ctx, failure));
     }
 
@@ -73,14 +73,17 @@ record ValueResource(LoopDependencies shared) {
                 ClientFrames.key(base64 == null ? text : JsonObject.of("base64", base64.replace(' ', '+'))));
     }
 
-    private static Future<Void> respond(RoutingContext ctx, History.Result result) {
+    private Future<Void> respond(RoutingContext ctx, TopicImage topic, History.Result result) {
         if (result.isPartial()) {
             // Do not return the result of an incomplete search, because a newer record may be in the part that was not
             // searched.
             Answers.error(
                     ctx.response(),
                     ErrorCode.UNAVAILABLE,
-                    "a partition is unavailable, or its key index is being built; try again");
+                    shared.loop()
+                            .search()
+                            .indexProblem(topic)
+                            .orElse("a partition is unavailable, or its key index is being built; try again"));
             return Future.succeededFuture();
         }
         Buffer record = result.matches().isEmpty()

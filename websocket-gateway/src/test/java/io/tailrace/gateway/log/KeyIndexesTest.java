@@ -20,13 +20,16 @@ import io.tailrace.log.keys.KeyQuery;
 import io.tailrace.log.keys.OpenRuns;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -97,9 +100,7 @@ final class KeyIndexesTest {
 
     @Test
     void aFullIndexMergesItsFilesAndThenCatchesUp() {
-        for (int batch = 0; batch < 20; batch++) {
-            log.append(IntStream.range(0, Log.BATCH).mapToObj(key -> "k" + key).toList());
-        }
+        appendBatches("k", 20);
         Path directory = new IndexDirectories(new RealDisk(), dir).of(PARTITION);
         KeyIndex unmerged =
                 new KeyIndex(new RealDisk(), directory, new KeyIndex.Config(1 << 20, 1, 1 << 20, 0), new OpenRuns(1));
@@ -108,7 +109,7 @@ final class KeyIndexesTest {
             unmerged.add(LogReads.copyAndRelease(log.read(part).records()));
             unmerged.flush();
         }
-        KeyQuery query = new KeyQuery(Set.of(UTF_8.encode("k7")), Set.of(), 0, log.keys.size(), true, 100);
+        KeyQuery query = newest("k7");
 
         assertThat(open().find(PARTITION, query, 60_000).await().orElseThrow().offsets())
                 .isEqualTo(LongStream.range(0, 20)
@@ -121,6 +122,77 @@ final class KeyIndexesTest {
         }
     }
 
+    /** The log is restored from an older copy, and then gets other records in the same leader epoch. */
+    @Test
+    void anIndexOfAnotherHistoryIsRebuilt() {
+        appendBatches("old", 40);
+        assertThat(offsetsOfFirstLookUp("old7")).hasSize(40);
+        assertThat(new RealDisk().list(new IndexDirectories(new RealDisk(), dir).of(PARTITION)))
+                .isNotEmpty();
+
+        int readsBefore = log.reads.get();
+        assertThat(offsetsOfFirstLookUp("old7")).hasSize(40);
+        assertThat(log.reads.get() - readsBefore)
+                .as("an index that matches is kept")
+                .isLessThan(35);
+
+        log.clear();
+        appendBatches("new", 45);
+        assertThat(offsetsOfFirstLookUp("new7")).hasSize(45);
+    }
+
+    @Test
+    void lookUpsDoNotWaitForAnIndexThatTheDiskCannotTake() {
+        appendBatches("k", 40);
+        KeyIndexes indexes = new KeyIndexes(vertx, log, log, new RealDisk(), dir, Long.MAX_VALUE / 2);
+        assertThat(indexes.diskProblem(PARTITION.topicId())).isEmpty();
+        assertThat(indexes.find(PARTITION, newest("k7"), 60_000).await()).isEmpty();
+        int readsBefore = log.reads.get();
+
+        for (int i = 0; i < 50; i++) {
+            assertThat(indexes.find(PARTITION, newest("k7"), 60_000).await()).isEmpty();
+        }
+
+        assertThat(log.reads.get() - readsBefore)
+                .as("only the periodic retries")
+                .isLessThan(25);
+        assertThat(indexes.diskProblem(PARTITION.topicId()).orElseThrow())
+                .contains("partition 0", "disk is almost full");
+    }
+
+    @Test
+    void anUnusableDirectoryIsReportedAsADiskError() throws IOException {
+        appendBatches("k", 40);
+        Path file = Files.createFile(dir.resolve("a-file"));
+        KeyIndexes indexes = new KeyIndexes(vertx, log, log, new RealDisk(), file, 0);
+
+        assertThat(indexes.find(PARTITION, newest("k7"), 60_000).await()).isEmpty();
+        assertThat(indexes.diskProblem(PARTITION.topicId()).orElseThrow()).contains("disk error");
+    }
+
+    /** Appends batches that each have the keys from {@code prefix + 0} on. Forty of them overflow the buffer of an index. */
+    private void appendBatches(String prefix, int count) {
+        for (int batch = 0; batch < count; batch++) {
+            log.append(
+                    IntStream.range(0, Log.BATCH).mapToObj(key -> prefix + key).toList());
+        }
+    }
+
+    private KeyQuery newest(String key) {
+        return new KeyQuery(Set.of(UTF_8.encode(key)), Set.of(), 0, log.keys.size(), true, 100);
+    }
+
+    /** Opens the indexes as a restarted node does, looks up a key, and closes them. */
+    private List<Long> offsetsOfFirstLookUp(String key) {
+        KeyIndexes indexes = open();
+        List<Long> offsets = indexes.find(PARTITION, newest(key), 60_000)
+                .await()
+                .orElseThrow()
+                .offsets();
+        indexes.close().await();
+        return offsets;
+    }
+
     private KeyIndexes open() {
         return new KeyIndexes(vertx, log, log, new RealDisk(), dir, 0);
     }
@@ -131,12 +203,18 @@ final class KeyIndexesTest {
 
         private final List<String> keys = new ArrayList<>();
         private final List<Integer> epochs = new ArrayList<>();
+        private final AtomicInteger reads = new AtomicInteger();
         private long start;
         private int epoch;
 
         synchronized void append(List<String> batch) {
             keys.addAll(batch);
             epochs.add(epoch);
+        }
+
+        synchronized void clear() {
+            keys.clear();
+            epochs.clear();
         }
 
         synchronized void elect(int lostBatches) {
@@ -159,6 +237,7 @@ final class KeyIndexesTest {
         }
 
         private Read.Result read(Read.Part part) {
+            reads.incrementAndGet();
             long offset = part.fetchOffset();
             long epochEnd = BATCH
                     * epochs.stream()
