@@ -31,8 +31,7 @@ public class FrameBenchmark {
     private static final int PARTITIONS = 12;
     private static final int MAX_BYTES = 1 << 20;
 
-    private final FrameAssembler frames =
-            new FrameAssembler(PooledByteBufAllocator.DEFAULT, RequestHead.MIN_BYTES, bytes -> true);
+    private final FrameAssembler frames = new FrameAssembler(PooledByteBufAllocator.DEFAULT, bytes -> true);
     private ByteBuf received;
 
     @Setup

@@ -55,7 +55,7 @@ public final class FrameAssembler {
     /**
      * @param reserve reserves further bytes for a partial frame; if it returns false, call {@link #next} again later
      */
-    FrameAssembler(ByteBufAllocator allocator, IntPredicate reserve) {
+    public FrameAssembler(ByteBufAllocator allocator, IntPredicate reserve) {
         this(allocator, RequestHead.MIN_BYTES, FIRST_BYTES, reserve);
     }
 
