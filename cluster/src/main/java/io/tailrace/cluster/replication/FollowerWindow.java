@@ -21,7 +21,7 @@ public final class FollowerWindow {
     private final ReplicaWindow unsynced;
 
     public FollowerWindow(int nodeId) {
-        unsynced = new ReplicaWindow(nodeId, TARGET_DELAY_MS);
+        unsynced = new ReplicaWindow(nodeId, TARGET_DELAY_MS, ReplicaWindow.INITIAL_BYTES);
     }
 
     public void appended(FollowerReplica partition, long baseOffset, long endOffset, int bytes, long nowMs) {

@@ -14,7 +14,8 @@ import java.util.Map;
  */
 public final class ReplicaWindow {
 
-    static final long MIN_BYTES = 512 << 10;
+    /** The limit before the replica's rate has been measured. */
+    static final long INITIAL_BYTES = 512 << 10;
 
     /**
      * The upper bound of the limit on unconfirmed bytes. It equals four full fetch responses to a follower; more would
@@ -45,9 +46,10 @@ public final class ReplicaWindow {
 
     private final int nodeId;
     private final long targetDelayMs;
+    private final long minBytes;
     private final Map<Object, Range> unconfirmed = new HashMap<>();
 
-    private long limitBytes = MIN_BYTES;
+    private long limitBytes = INITIAL_BYTES;
     private long inFlightBytes;
     private long borrowedBytes;
 
@@ -65,7 +67,8 @@ public final class ReplicaWindow {
     private long deficitBytes;
     private long catchUpMs = NEVER;
 
-    ReplicaWindow(int nodeId, long targetDelayMs) {
+    ReplicaWindow(int nodeId, long targetDelayMs, long minBytes) {
+        this.minBytes = minBytes;
         this.nodeId = nodeId;
         this.targetDelayMs = targetDelayMs;
     }
@@ -133,7 +136,7 @@ public final class ReplicaWindow {
             long withinTarget = sampleBytes * targetDelayMs / Math.max(1, sampleMs);
             // A burst that only fills caches and socket buffers overstates the throughput, so one adjustment may at
             // most double the limit.
-            limitBytes = Math.clamp((limitBytes + withinTarget) / 2, MIN_BYTES, Math.min(MAX_BYTES, 2 * limitBytes));
+            limitBytes = Math.clamp((limitBytes + withinTarget) / 2, minBytes, Math.min(MAX_BYTES, 2 * limitBytes));
             sampleMs = 0;
             sampleBytes = 0;
         }

@@ -23,6 +23,12 @@ public final class ReplicaWindows {
      */
     private static final int TARGETS_PER_MAX_LAG = 20;
 
+    /**
+     * The lower bound of each window. A slow replica gets this much from every shard of every leader, and the writes of
+     * coordinators wait behind all of it.
+     */
+    private static final long MIN_BYTES = 128 << 10;
+
     private final ReplicaWindow local;
     private final Map<Integer, ReplicaWindow> byNode = new HashMap<>();
     private final long maxLagMs;
@@ -39,7 +45,7 @@ public final class ReplicaWindows {
     private ReplicaWindow of(int nodeId) {
         ReplicaWindow window = byNode.get(nodeId);
         if (window == null) {
-            window = new ReplicaWindow(nodeId, targetDelayMs);
+            window = new ReplicaWindow(nodeId, targetDelayMs, MIN_BYTES);
             byNode.put(nodeId, window);
         }
         return window;

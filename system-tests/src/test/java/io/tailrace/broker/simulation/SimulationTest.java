@@ -80,7 +80,8 @@ class SimulationTest {
         "768, a group member gets the error of a fenced transaction marker",
         "1881, an entry of a controller's earlier term is committed after its next election",
         "2820, a fetched offset does not count as progress under overload",
-        "3800, a committed abort does not count as progress under overload",
+        "3800, a producer waits too long for a new epoch under overload",
+        "5480, offset commits time out under overload",
     })
     void passesASeedThatOnceFailed(long seed, String fault) {
         Report report = SIMULATOR.run(Scenario.of(seed), directory);

@@ -58,7 +58,6 @@ final class TransactionalProducer {
     private long producerId;
     private short epoch;
     private boolean needsEpoch = true;
-    private boolean awaitsAbort;
     private long lastOffset;
 
     /** @param hasOwnEpochs whether it uses the protocol of KIP-890, in which each transaction has its own epoch */
@@ -85,10 +84,6 @@ final class TransactionalProducer {
             if (response.errorCode() == 0) {
                 begin(response.producerId(), response.producerEpoch());
                 workload.onStep(activity);
-            } else if (response.errorCode() == Errors.CONCURRENT_TRANSACTIONS.code() && !awaitsAbort) {
-                // The first such response follows the commit of the abort. Later ones show no progress.
-                awaitsAbort = true;
-                workload.onStep(activity);
             }
         });
     }
@@ -97,7 +92,6 @@ final class TransactionalProducer {
         producerId = newProducerId;
         epoch = newEpoch;
         needsEpoch = false;
-        awaitsAbort = false;
         sequences.clear();
     }
 
