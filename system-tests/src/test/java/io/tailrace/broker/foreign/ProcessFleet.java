@@ -289,8 +289,24 @@ final class ProcessFleet implements AutoCloseable {
                     history.add(new Accepted(poll.consumer(), record.partition(), record.offset()));
                 }
             }
+        } else {
+            all.stream()
+                    .filter(member -> member.killed)
+                    .map(this::commitInFlight)
+                    .forEach(history::add);
         }
         return history;
+    }
+
+    /**
+     * Returns the commit that a killed member may have sent for its last record. The checker takes a consumer's group from its
+     * commits, and the member may have died before it printed its first one.
+     */
+    private Commit commitInFlight(Member member) {
+        Poll last = deliveries(member).getLast();
+        Seen record = last.seen().getFirst();
+        return new Commit(
+                last.consumer(), GROUP, record.partition(), record.offset() + 1, last.endedMs(), Outcome.UNKNOWN);
     }
 
     private Stream<Commit> commits(Member member) {
