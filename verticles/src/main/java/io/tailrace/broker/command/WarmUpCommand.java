@@ -8,7 +8,6 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -23,34 +22,18 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * {@code tailrace warm-up}: the training run for the JVM's class archive. It starts a node on empty storage like
- * {@link StartCommand}, creates topics, produces, fetches and stops. It then repeats that with a cluster of two nodes.
+ * {@link StartCommand}, serves {@link TrainingClients} and stops. It then repeats that with a cluster of two nodes.
  *
- * <p>The launcher runs it once, and later starts load the recorded classes. To cover the common paths, it uses both
- * acks=1 and acks=all, and both synced and unsynced topics.
+ * <p>The launcher runs it once, and later starts load the recorded classes.
  */
 final class WarmUpCommand {
 
     private static final Logger LOG = LoggerFactory.getLogger(WarmUpCommand.class);
-
-    private static final int PARTITIONS = 12;
-    private static final int RECORDS = 2_000;
-    private static final int RECORD_BYTES = 1_000;
-
-    /** Small batches, because the training needs many requests, not many bytes. */
-    private static final int BATCH_BYTES = 8 << 10;
 
     /**
      * The ports per cluster node: three for the cluster, and a fixed one for clients, which other nodes must know in
@@ -164,50 +147,11 @@ final class WarmUpCommand {
         String bootstrap = brokers.stream()
                 .map(broker -> "localhost:" + port(broker, "PLAINTEXT"))
                 .collect(Collectors.joining(","));
-        short replicas = (short) brokers.size();
-        Map<String, String> neverSynced = Map.of("flush.messages", Long.toString(Long.MAX_VALUE));
-        try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
-            admin.createTopics(List.of(
-                            new NewTopic("synced", PARTITIONS, replicas),
-                            new NewTopic("unsynced", PARTITIONS, replicas).configs(neverSynced)))
-                    .all()
-                    .get();
-        }
-        for (String topic : List.of("unsynced", "synced")) {
-            for (String acks : List.of("1", "all")) {
-                produce(bootstrap, topic, acks);
-            }
-            consume(bootstrap, topic);
-        }
-        for (Broker broker : brokers) {
-            broker.stop().toCompletionStage().toCompletableFuture().get();
-        }
-    }
-
-    private static void produce(String bootstrap, String topic, String acks) {
-        Map<String, Object> settings = new HashMap<>(Map.of("bootstrap.servers", bootstrap, "batch.size", BATCH_BYTES));
-        settings.put("acks", acks);
-        settings.put("enable.idempotence", acks.equals("all"));
-        try (KafkaProducer<byte[], byte[]> producer =
-                new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
-            for (int i = 0; i < RECORDS; i++) {
-                var unused = producer.send(new ProducerRecord<>(topic, i % PARTITIONS, null, new byte[RECORD_BYTES]));
-            }
-        }
-    }
-
-    private static void consume(String bootstrap, String topic) {
-        List<TopicPartition> partitions = IntStream.range(0, PARTITIONS)
-                .mapToObj(partition -> new TopicPartition(topic, partition))
-                .toList();
-        try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(
-                Map.of("bootstrap.servers", bootstrap, "auto.offset.reset", "earliest", "fetch.max.bytes", BATCH_BYTES),
-                new ByteArrayDeserializer(),
-                new ByteArrayDeserializer())) {
-            consumer.assign(partitions);
-            int seen = 0;
-            while (seen < 2 * RECORDS) {
-                seen += consumer.poll(Duration.ofSeconds(1)).count();
+        try {
+            TrainingClients.runInOwnProcess(bootstrap, brokers.size());
+        } finally {
+            for (Broker broker : brokers) {
+                broker.stop().toCompletionStage().toCompletableFuture().get();
             }
         }
     }
