@@ -147,6 +147,12 @@ final class MirrorVerbs {
         if (!result.leftBehind().isEmpty()) {
             throw new CommandException(String.join("; ", result.leftBehind()));
         }
+        // The table is the same with and without --dry-run. Scripts read it, so this line goes to standard error.
+        call.err()
+                .println(
+                        call.has("--dry-run")
+                                ? "Nothing was copied, because of --dry-run."
+                                : "Copied the records and the groups' offsets to " + call.word(0) + ".");
         return 0;
     }
 

@@ -145,6 +145,7 @@ final class BackupFaultsIT {
         assertThat(backups.restore(dir.resolve("refused"))).contains("failed: ", "--partial");
         assertThat(backups.restore(dir.resolve("new"), "--partial"))
                 .contains(missing)
+                .containsPattern("without the missing offsets: \\d+ partitions, and")
                 .contains("failed: the node is restored");
 
         try (BrokerFixture node = BrokerFixture.start(dir.resolve("new"))) {

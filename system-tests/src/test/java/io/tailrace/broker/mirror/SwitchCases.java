@@ -122,7 +122,10 @@ abstract class SwitchCases extends MirrorCases {
         assertThat(target.mirror("back", source.address, "back", "--dry-run"))
                 .containsPattern("back +0 +10 +5 +0 +equal");
         assertThat(source.end(partition)).isEqualTo(10);
-        target.mirror("back", source.address, "back");
+        assertThat(target.typed("back", source.address, "back", "--dry-run").complaints())
+                .contains("Nothing was copied");
+        assertThat(target.typed("back", source.address, "back").complaints())
+                .contains("Copied the records and the groups' offsets to " + source.address);
         target.write(partition, "late", 1);
         assertThat(target.mirror("back", source.address, "back")).containsPattern("back +0 +10 +1 +0 +equal");
         assertThat(source.read(partition)).hasSize(16).isEqualTo(target.read(partition));

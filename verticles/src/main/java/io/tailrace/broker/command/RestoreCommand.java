@@ -179,12 +179,14 @@ final class RestoreCommand {
                         self, config.storage().dirs(), config.metadata().dir(), layers),
                 choices);
         report(totals.findings(), point, cluster, skipped, layers, out);
+        // The size comes from the catalog, and would include the missing records.
+        boolean isComplete = totals.findings().missing().isEmpty();
         out.printf(
-                "Restored node %d%s: %d partitions with %s, and %d markers that abort open transactions.%n",
+                "Restored node %d%s: %d partitions%s, and %d markers that abort open transactions.%n",
                 self,
-                totals.findings().missing().isEmpty() ? "" : " without the missing offsets",
+                isComplete ? "" : " without the missing offsets",
                 totals.partitions(),
-                BackupListing.size(totals.bytes()),
+                isComplete ? " with " + BackupListing.size(totals.bytes()) : "",
                 totals.abortedTransactions());
         if (all.size() > 1) {
             out.printf(

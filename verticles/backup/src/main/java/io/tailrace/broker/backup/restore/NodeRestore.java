@@ -50,7 +50,7 @@ public final class NodeRestore {
     /** The number of partitions that are read in parallel. */
     private static final int THREADS = 8;
 
-    /** @param bytes the size of the records that were read and checked */
+    /** @param bytes the size of these partitions in the catalog, including records that are missing */
     public record Totals(int partitions, long bytes, int abortedTransactions, Findings findings) {}
 
     /** @param layers the settings that topics inherit on this node */
