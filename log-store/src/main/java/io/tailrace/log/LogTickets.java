@@ -32,6 +32,12 @@ final class LogTickets {
     /** Leader epochs that are in the shard's checkpoint and not in the log's own file yet. */
     private List<EpochStart> pendingEpochs;
 
+    /**
+     * The pending epochs that the sync in flight writes to the log's own file. They stay pending until it has ended,
+     * because a failed append makes the log read that file again.
+     */
+    private List<EpochStart> epochsInTicket = List.of();
+
     private long journalFloor;
 
     /** @param known the log's entry in the last checkpoint */
@@ -138,7 +144,7 @@ final class LogTickets {
                         logDir,
                         files.file(LogLoader.LEADER_EPOCHS),
                         loaded.epochs().checkpoint());
-                pendingEpochs = List.of();
+                epochsInTicket = pendingEpochs;
             }
         }
         files.removeOldSnapshots();
@@ -219,6 +225,12 @@ final class LogTickets {
      * Advances the log's durable end offset after a successful sync, unless the log was truncated while the sync ran.
      */
     void synced(SyncTicket.Promise promise) {
+        if (promise.snapshotOffset() != SyncTicket.NO_SNAPSHOT) {
+            if (pendingEpochs.equals(epochsInTicket)) {
+                pendingEpochs = List.of();
+            }
+            epochsInTicket = List.of();
+        }
         if (promise.truncations() != syncs.truncations()) {
             if (promise.snapshotOffset() != SyncTicket.NO_SNAPSHOT) {
                 // the producer snapshot that this sync has written may describe truncated batches

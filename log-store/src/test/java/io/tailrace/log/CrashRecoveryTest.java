@@ -13,6 +13,7 @@ import io.tailrace.log.segment.FileRoom;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
@@ -104,6 +105,35 @@ class CrashRecoveryTest {
 
         assertThat(log().epochAt(0)).isZero();
         assertThat(log().epochAt(1)).isEqualTo(5);
+    }
+
+    @Test
+    void aFailedWriteKeepsAnEpochWhoseFileIsBeingWritten() {
+        disk = new SimDisk();
+        open();
+        shard.create(PARTITION, TOPIC_ID, LogConfig.from(Map.of("internal.segment.bytes", "50000")), nowMs);
+        for (int offset = 0; offset < 18; offset++) {
+            appendLarge(offset < 12 ? 0 : 5); // nine batches fill a segment, and each roll writes the epoch file
+            Logs.commit(shard);
+        }
+        appendLarge(5);
+        SyncTicket inFlight = shard.endTurn(0).ticket();
+        disk.capacityBytes(disk.usedBytes());
+        log().append(Batches.of(1, "v".repeat(49_000)), 5, AppendOrigin.CLIENT, TransactionTerms.NONE, 0);
+        assertThat(shard.endTurn(0).failures()).hasSize(1);
+        disk.capacityBytes(Long.MAX_VALUE);
+
+        assertThat(log().epochAt(12)).isEqualTo(5);
+        Logs.sync(shard, inFlight);
+        shard.close();
+        open();
+        assertThat(log().epochAt(11)).isZero();
+        assertThat(log().epochAt(12)).isEqualTo(5);
+    }
+
+    private void appendLarge(int epoch) {
+        assertThat(log().append(Batches.of(1, "v".repeat(5_000)), epoch, AppendOrigin.CLIENT, TransactionTerms.NONE, 0))
+                .isInstanceOf(AppendResult.Appended.class);
     }
 
     private void crashWithFullDisk(Random random) {
