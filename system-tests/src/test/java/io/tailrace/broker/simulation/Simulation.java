@@ -196,7 +196,7 @@ public final class Simulation {
                 .filter(anomaly -> anomaly.kind().forbidden())
                 .limit(10)
                 .forEach(anomaly -> scheduler.violation(anomaly.toString()));
-        scheduler.runFor(2_000); // followers copy the records that needed only the leader's acknowledgement
+        await("the logs do not stop growing", this::commitsInTwoSeconds);
         await("replicas do not catch up", cluster::defects);
         ClusterImage image = cluster.image();
         await(
@@ -206,6 +206,14 @@ public final class Simulation {
         if (scheduler.violations().isEmpty()) {
             new ReplicaFiles(cluster).compare(image);
         }
+    }
+
+    /** A flood leaves requests in the sockets, and followers copy records that needed only the leader's acknowledgement. */
+    private List<String> commitsInTwoSeconds() {
+        long before = cluster.countOf("commits");
+        scheduler.runFor(2_000);
+        long commits = cluster.countOf("commits") - before;
+        return commits == 0 ? List.of() : List.of(commits + " commits");
     }
 
     private void await(String failure, Supplier<Future<?>> action, Supplier<List<String>> details) {

@@ -81,7 +81,9 @@ class SimulationTest {
         "1881, an entry of a controller's earlier term is committed after its next election",
         "2820, a fetched offset does not count as progress under overload",
         "3800, a producer waits too long for a new epoch under overload",
+        "4958, the replicas are compared while a flood is still being appended",
         "5480, offset commits time out under overload",
+        "5886, a write to a full disk loses a leader epoch whose file is being written",
     })
     void passesASeedThatOnceFailed(long seed, String fault) {
         Report report = SIMULATOR.run(Scenario.of(seed), directory);
