@@ -217,9 +217,10 @@ public final class LogReads {
 
     private static Map<Reader, ReadOutcome<Buffer>> outcomes(
             Backlog.Group group, BacklogDecoder.Pass pass, long visibleEnd) {
-        if (pass.next().offset() <= group.first().from().offset()) {
-            // The read has returned no record at or after the requested offset. Report it as unavailable, so that the
-            // subscribers back off instead of retrying at once.
+        if (pass.next().offset() <= group.first().from().offset()
+                || pass.chunks().isEmpty()) {
+            // The read has served nobody. Report it as unavailable, so that the subscribers back off instead of
+            // retrying at once.
             return atItsPlace(group, new ReadOutcome.Unavailable<>());
         }
         Map<Reader, ReadOutcome<Buffer>> outcomes = new HashMap<>();

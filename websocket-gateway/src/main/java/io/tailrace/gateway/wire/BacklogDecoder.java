@@ -43,6 +43,7 @@ public final class BacklogDecoder {
     private static final Buffer NOTHING = Buffer.buffer(0);
 
     private final PartitionKey partition;
+    private final Position from;
     private final BatchScan scan;
     private final List<Sink> sinks = new ArrayList<>();
     private final KeyIndex<List<Sink>> byKey = new KeyIndex<>();
@@ -91,6 +92,7 @@ public final class BacklogDecoder {
     BacklogDecoder(
             PartitionKey partition, Collection<Reader> readers, Position from, List<AbortedTransaction> aborted) {
         this.partition = partition;
+        this.from = from;
         this.scan = new BatchScan(from, aborted);
         readers.forEach(reader -> sinks.add(new Sink(reader)));
         sinks.sort(Comparator.comparingLong(Sink::offset));
@@ -176,7 +178,8 @@ public final class BacklogDecoder {
         while (reached < sinks.size() && sinks.get(reached).offset() <= offset) {
             Sink sink = sinks.get(reached++);
             int epoch = sink.reader.from.leaderEpoch();
-            sink.trusted = epoch == Position.NO_EPOCH || epoch == at.leaderEpoch();
+            // The read has checked its own start. The scan may be in the next epoch by now, after hidden batches.
+            sink.trusted = sink.offset() == from.offset() || epoch == Position.NO_EPOCH || epoch == at.leaderEpoch();
             if (sink.trusted) {
                 open++;
                 List<KeyIndex.Entry> entries = KeyIndex.entries(sink.reader.view.filter());

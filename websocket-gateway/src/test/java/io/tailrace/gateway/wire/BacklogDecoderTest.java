@@ -176,6 +176,24 @@ final class BacklogDecoderTest {
     }
 
     @Test
+    void theFirstReaderContinuesIfTheNextEpochBeginsWithHiddenRecords() {
+        MemoryRecords aborted =
+                MemoryRecords.withTransactionalRecords(5L, Compression.NONE, 42L, (short) 0, 0, 2, simple(1));
+        MemoryRecords visible = MemoryRecords.withRecords(6, Compression.NONE, 2, simple(2));
+        ByteBuffer log = ByteBuffer.allocate(aborted.sizeInBytes() + visible.sizeInBytes())
+                .put(aborted.buffer())
+                .put(visible.buffer())
+                .flip();
+        Reader first = new Reader(View.all(Encoding.JSON_FRAME), new Position(5, 1), PLENTY);
+
+        BacklogDecoder.Pass pass = BacklogDecoder.decode(
+                PARTITION, List.of(first), first.from(), List.of(new AbortedTransaction(42, 5)), log);
+
+        assertThat(pass.chunks()).containsOnlyKeys(first);
+        assertThat(offsets(pass.chunks().get(first))).containsExactly(6L, 7L);
+    }
+
+    @Test
     void oneLargeRecordIsNotEncodedWithoutBound() {
         List<Reader> readers = new ArrayList<>();
         for (int i = 1; i <= 30; i++) {
