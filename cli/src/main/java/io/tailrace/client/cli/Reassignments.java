@@ -55,14 +55,12 @@ final class Reassignments {
 
     private static int list(TypedCommand call) {
         try (Cluster cluster = Server.cluster(call)) {
-            ListPartitionReassignmentsResponseData answer = cluster.any(
-                    new ListPartitionReassignmentsRequestData().setTopics(null).setTimeoutMs(TIMEOUT_MS),
-                    new ListPartitionReassignmentsResponseData());
-            CommandException.check("reassignments", answer.errorCode(), answer.errorMessage());
-            Map<TopicPartition, OngoingPartitionReassignment> moving = new TreeMap<>(Groups.BY_NAME);
-            answer.topics().forEach(topic -> topic.partitions()
-                    .forEach(partition ->
-                            moving.put(new TopicPartition(topic.name(), partition.partitionIndex()), partition)));
+            List<TopicPartition> partitions = cluster.topics(null).topics().stream()
+                    .flatMap(topic -> topic.partitions().stream()
+                            .map(partition -> new TopicPartition(topic.name(), partition.partitionIndex())))
+                    .toList();
+            Map<TopicPartition, OngoingPartitionReassignment> moving = moving(cluster, partitions);
+            moving.putAll(request(cluster, null)); // the metadata lacks topics that the user may not describe
             Map<Integer, Map<TopicPartition, Long>> sizes = new HashMap<>();
             if (!moving.isEmpty()) {
                 cluster.nodes().forEach(node -> sizes.put(node, sizes(cluster, node)));
@@ -144,7 +142,9 @@ final class Reassignments {
     private static int cancel(TypedCommand call) {
         try (Cluster cluster = Server.cluster(call)) {
             Map<TopicPartition, @Nullable List<Integer>> moves = new TreeMap<>(Groups.BY_NAME);
-            moving(cluster, GroupChanges.partitions(cluster, call.words())).forEach(it -> moves.put(it, null));
+            moving(cluster, GroupChanges.partitions(cluster, call.words()))
+                    .keySet()
+                    .forEach(it -> moves.put(it, null));
             if (moves.isEmpty()) {
                 throw new CommandException("nothing of " + String.join(", ", call.words()) + " moves");
             }
@@ -162,22 +162,29 @@ final class Reassignments {
     }
 
     /**
-     * Returns those of the given partitions that are being reassigned. The request names them explicitly, because
-     * otherwise the controller omits the reassignments that it has started itself.
+     * Returns the reassignments of the given partitions. The request names them explicitly, because otherwise the
+     * controller omits the reassignments that it has started itself.
      */
-    private static List<TopicPartition> moving(Cluster cluster, Collection<TopicPartition> partitions) {
+    private static Map<TopicPartition, OngoingPartitionReassignment> moving(
+            Cluster cluster, Collection<TopicPartition> partitions) {
         List<ListPartitionReassignmentsTopics> topics = new ArrayList<>();
         Offsets.byTopic(partitions)
                 .forEach((topic, numbers) -> topics.add(
                         new ListPartitionReassignmentsTopics().setName(topic).setPartitionIndexes(numbers)));
+        return request(cluster, topics);
+    }
+
+    private static Map<TopicPartition, OngoingPartitionReassignment> request(
+            Cluster cluster, @Nullable List<ListPartitionReassignmentsTopics> topics) {
         ListPartitionReassignmentsResponseData response = cluster.any(
                 new ListPartitionReassignmentsRequestData().setTopics(topics).setTimeoutMs(TIMEOUT_MS),
                 new ListPartitionReassignmentsResponseData());
         CommandException.check("reassignments", response.errorCode(), response.errorMessage());
-        return response.topics().stream()
-                .flatMap(topic ->
-                        topic.partitions().stream().map(it -> new TopicPartition(topic.name(), it.partitionIndex())))
-                .toList();
+        Map<TopicPartition, OngoingPartitionReassignment> moving = new TreeMap<>(Groups.BY_NAME);
+        response.topics().forEach(topic -> topic.partitions()
+                .forEach(partition ->
+                        moving.put(new TopicPartition(topic.name(), partition.partitionIndex()), partition)));
+        return moving;
     }
 
     private static void alter(Cluster cluster, Map<TopicPartition, @Nullable List<Integer>> moves) {

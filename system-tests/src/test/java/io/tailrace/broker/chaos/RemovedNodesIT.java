@@ -18,7 +18,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -60,6 +63,32 @@ class RemovedNodesIT {
             cluster.kill(2);
             cluster.stop(3);
             assertThat(cluster.printed(3)).anyMatch(it -> it.endsWith("lead its partitions: no controller responds"));
+        }
+    }
+
+    @Test
+    void theMovesOffARemovedNodeAreListed() throws Exception {
+        try (ClusterProcesses cluster = new ClusterProcesses(dir, 3);
+                Admin admin = cluster.admin(1)) {
+            for (int node = 1; node <= 3; node++) {
+                cluster.start(node, "replica.move.max.bytes.per.second", "1024", "node.replacement.ms", "1000");
+            }
+            awaitNodes(cluster, admin, 3);
+            admin.createTopics(List.of(new NewTopic("t", Map.of(0, List.of(1, 3)))))
+                    .all()
+                    .get(60, TimeUnit.SECONDS);
+            try (var producer = new KafkaProducer<>(
+                    Map.<String, Object>of("bootstrap.servers", cluster.address(1)),
+                    new ByteArraySerializer(),
+                    new ByteArraySerializer())) {
+                for (int i = 0; i < 40; i++) {
+                    producer.send(new ProducerRecord<>("t", new byte[500_000])).get(60, TimeUnit.SECONDS);
+                }
+            }
+
+            cluster.kill(3);
+
+            cluster.eventually(() -> assertThat(run(cluster, "reassignments")).containsPattern("(?m)^t +0 "));
         }
     }
 
