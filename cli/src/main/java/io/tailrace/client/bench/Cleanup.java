@@ -18,6 +18,12 @@ public final class Cleanup implements AutoCloseable {
 
     private final Deque<Step> steps = new ArrayDeque<>();
 
+    private boolean isClosed;
+
+    public synchronized boolean isClosed() {
+        return isClosed;
+    }
+
     public synchronized void add(Step step) {
         steps.push(step);
     }
@@ -25,6 +31,7 @@ public final class Cleanup implements AutoCloseable {
     /** Runs every step once, even if an earlier one fails, and then throws the first failure. */
     @Override
     public synchronized void close() throws IOException {
+        isClosed = true;
         IOException failure = null;
         for (Step step = steps.poll(); step != null; step = steps.poll()) {
             try {

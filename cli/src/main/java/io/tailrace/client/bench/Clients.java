@@ -106,6 +106,7 @@ public final class Clients {
 
     /** Deletes the topic and waits for the response. */
     public static void deleteTopic(Target target, String topic) throws Exception {
+        target.checkAlive();
         try (Admin admin = admin(target)) {
             admin.deleteTopics(List.of(topic)).all().get(ADMIN_TIMEOUT_S, TimeUnit.SECONDS);
         }

@@ -103,6 +103,7 @@ final class SteadySession implements Workload.Session {
 
     @Override
     public void turn(Progress progress) throws Exception {
+        target.checkAlive();
         UsageMeter.Turn turn = () -> {
             produce(progress);
             drain();
@@ -154,7 +155,10 @@ final class SteadySession implements Workload.Session {
     /** Waits until every record has been acknowledged to its producer and received by every consumer. */
     private void drain() throws IOException, InterruptedException {
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(DRAIN_TIMEOUT_S);
-        while (acknowledged.get() < sent || delivered.get() < sent * load.consumers()) {
+        for (int polls = 1; acknowledged.get() < sent || delivered.get() < sent * load.consumers(); polls++) {
+            if (polls % 500 == 0) {
+                target.checkAlive();
+            }
             Exception cause = failure.get();
             if (cause != null || System.nanoTime() > deadlineNs) {
                 throw new IOException(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.bench;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +52,15 @@ public record Target(
     /** Returns the number of nodes, which is taken from the number of bootstrap addresses. */
     public int nodes() {
         return bootstrap.split(",", -1).length;
+    }
+
+    /** Throws if a broker's process has ended. The clients would notice that only after their timeouts. */
+    void checkAlive() throws IOException {
+        for (long pid : pids) {
+            if (ProcessHandle.of(pid).isEmpty()) {
+                throw new IOException("process " + pid + " of " + name + " has ended");
+            }
+        }
     }
 
     /** Returns the combined resource usage of all broker processes, or empty if their process ids are unknown. */

@@ -125,7 +125,10 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         }
         OwnBrokers brokers = new OwnBrokers(choice, err);
         Runtime.getRuntime().addShutdownHook(brokers.atExit);
-        brokers.prepare(builds, plan);
+        // After Ctrl-C, the hook waits for this lock, so that it misses no disk or node that is just being added.
+        synchronized (brokers.cleanup) {
+            brokers.prepare(builds, plan);
+        }
         return brokers;
     }
 
@@ -268,10 +271,15 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         return targets;
     }
 
-    private static List<Long> start(List<Node> nodes) throws IOException, InterruptedException {
+    private List<Long> start(List<Node> nodes) throws IOException, InterruptedException {
         List<StartedBroker> started = new ArrayList<>();
-        for (Node node : nodes) {
-            started.add(StartedBroker.start(node.target(), false));
+        synchronized (cleanup) {
+            if (cleanup.isClosed()) {
+                throw new IOException("the bench was interrupted");
+            }
+            for (Node node : nodes) {
+                started.add(StartedBroker.start(node.target(), false));
+            }
         }
         for (int i = 0; i < nodes.size(); i++) {
             try {

@@ -45,7 +45,8 @@ public record SlowDisk(double mbPerS, double iops, double latencyMs, int gibibyt
         for (String pair : text.equals("cloud") ? new String[0] : text.split(",", -1)) {
             if (!pair.matches("(mb|iops|ms)=[0-9]+(\\.[0-9]+)?|gb=[0-9]{1,4}")) {
                 throw new IllegalArgumentException(
-                        "--disk needs 'cloud' or a list such as mb=125,iops=3000,ms=1,gb=4, not '" + text + "'");
+                        "--disk needs 'cloud' or a list such as mb=125,iops=3000,ms=1,gb=4, not '" + text + "'"
+                                + (pair.startsWith("gb=") ? "; gb must be a whole number" : ""));
             }
             int equals = pair.indexOf('=');
             values.put(pair.substring(0, equals), Double.valueOf(pair.substring(equals + 1)));
@@ -106,17 +107,22 @@ public record SlowDisk(double mbPerS, double iops, double latencyMs, int gibibyt
     void mount(Path folder, Cleanup cleanup) throws IOException, InterruptedException {
         Path file = Files.createFile(folder.resolveSibling(folder.getFileName() + ".device"));
         serve(file, cleanup);
-        String device =
-                Programs.run("losetup", "--find", "--show", "--direct-io=on", "--sector-size=4096", file.toString());
-        cleanup.add(() -> Programs.run("losetup", "--detach", device));
+        String device = run("losetup", "--find", "--show", "--direct-io=on", "--sector-size=4096", file.toString());
+        cleanup.add(() -> run("losetup", "--detach", device));
         // Mark the device as write-through, so that fsync sends no cache flush, as on a cloud volume. The cleanup
         // restores the default, because the setting would otherwise apply to the next user of this loop device.
         Path cache = Path.of("/sys/block", Path.of(device).getFileName().toString(), "queue/write_cache");
         Files.writeString(cache, "write through");
         cleanup.add(() -> Files.writeString(cache, "write back"));
-        Programs.run("mkfs.ext4", "-q", "-m", "0", "-E", "nodiscard,lazy_itable_init=1,lazy_journal_init=1", device);
-        Programs.run("mount", "-o", "noatime,noinit_itable", device, folder.toString());
-        cleanup.add(() -> Programs.run("umount", folder.toString()));
+        run("mkfs.ext4", "-q", "-m", "0", "-E", "nodiscard,lazy_itable_init=1,lazy_journal_init=1", device);
+        run("mount", "-o", "noatime,noinit_itable", device, folder.toString());
+        cleanup.add(() -> run("umount", folder.toString()));
+    }
+
+    /** Runs a program that ignores Ctrl-C, so that the cleanup knows whether it has attached or mounted anything. */
+    private static String run(String... command) throws IOException, InterruptedException {
+        return Programs.run(Stream.concat(Stream.of("sh", "-c", "trap '' INT; exec \"$@\"", "sh"), Stream.of(command))
+                .toArray(String[]::new));
     }
 
     private void serve(Path file, Cleanup cleanup) throws IOException {
@@ -137,6 +143,6 @@ public record SlowDisk(double mbPerS, double iops, double latencyMs, int gibibyt
             errors.append(' ').append(line);
         }
         // Unmount lazily, because the loop device releases the file a little later. The server then ends by itself.
-        cleanup.add(() -> Programs.run("umount", "--lazy", file.toString()));
+        cleanup.add(() -> run("umount", "--lazy", file.toString()));
     }
 }
