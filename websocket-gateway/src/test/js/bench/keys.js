@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Measures reads by key on Linux, for docs/benchmarks.md. It starts each server on loopback in a temporary directory. After ../check:
+// Measures reads by key on Linux. It starts each server on loopback in a temporary directory. After ../check:
 //
 //   node keys.js [costs] [growth] [reconnects] [connections] [revocation] [nats] [centrifugo]
 //
-// nats-server and centrifugo must be on the PATH. SCALE=0.1 makes all inputs a tenth as large, and KEYS sets the number of keys.
+// nats-server and centrifugo must be on the PATH: "go install" builds github.com/nats-io/nats-server/v2 and github.com/centrifugal/centrifugo/v6.
+// SCALE=0.1 makes all inputs a tenth as large, and KEYS sets the number of keys.
 // TLS=1 encrypts the HTTP port of a single Tailrace node, with a certificate from openssl. THREADS=1 prints the CPU seconds of each kind of thread
 // before each result.
 
