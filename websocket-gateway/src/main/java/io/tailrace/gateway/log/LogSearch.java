@@ -162,7 +162,7 @@ public final class LogSearch {
     /**
      * Runs a search. Never fails.
      *
-     * @param momentNs the time limit, which applies once the first read is done
+     * @param momentNs the time limit, which applies once the search has advanced
      */
     public Future<Answer> run(TopicImage topic, SearchPlan plan, SearchScan scan, int wanted, long momentNs) {
         return run(topic, plan, scan, wanted, new Bounds(momentNs, MAX_ANSWER_BYTES), Map.of());
@@ -171,7 +171,7 @@ public final class LogSearch {
     /**
      * The limits at which a search stops even if it has not found enough matches.
      *
-     * @param momentNs the time limit, which applies once the first read is done
+     * @param momentNs the time limit, which applies once the search has advanced
      * @param answerBytes the response is cut off after the record that reaches this size; {@link #heapBytes} derives
      *     the search's memory from it
      */
@@ -207,7 +207,13 @@ public final class LogSearch {
         private final long mostFoundBytes;
         private final Set<Integer> unread = new TreeSet<>();
         private long startedNs = System.nanoTime();
-        private boolean hasRead;
+
+        /**
+         * True once a step has changed the plan's ranges. The time limit does not apply before, because the next call
+         * would repeat the same reads: it does not know that a range was too large.
+         */
+        private boolean hasAdvanced;
+
         private long records;
 
         /**
@@ -245,11 +251,10 @@ public final class LogSearch {
         Future<Answer> on() {
             Piece piece =
                     plan.next(heldBytes < bounds.answerBytes() ? wanted : 1).orElse(null);
-            if (piece == null || (hasRead && isOver())) {
+            if (piece == null || (hasAdvanced && isOver())) {
                 startedNs = System.nanoTime();
                 return fill(plan.take(wanted), new ArrayList<>(), 0);
             }
-            hasRead = true;
             return reading(piece).compose(Reading::on).compose(read -> on());
         }
 
@@ -351,6 +356,7 @@ public final class LogSearch {
                     if (lost) {
                         unread.add(piece.partition());
                         plan.skip(piece.partition());
+                        hasAdvanced = true;
                     } else if (at.offset() < piece.until() && plan.isNewestFirst()) {
                         plan.shorten(
                                 piece,
@@ -360,6 +366,7 @@ public final class LogSearch {
                     } else {
                         Piece done = new Piece(piece.partition(), piece.from(), Math.min(at.offset(), piece.until()));
                         plan.read(done, plan.isNewestFirst() ? oldestMs : newestMs, seenBytes, matches);
+                        hasAdvanced = true;
                         heldBytes += sizeOf(matches);
                         records += seenRecords;
                         recordBytes += seenBytes;
