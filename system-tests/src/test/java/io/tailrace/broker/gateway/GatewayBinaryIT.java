@@ -53,7 +53,7 @@ final class GatewayBinaryIT {
 
     @Test
     void carriesAnyBytesInReplayAndLive() throws Exception {
-        node.topic("bytes", 1);
+        node.topic("bytes", 1, "retention.ms", "-1");
         List<ProducerRecord<byte[], byte[]>> sent = records(COUNT);
         try (Socket wire = greeted();
                 KafkaProducer<byte[], byte[]> producer = node.producer()) {

@@ -196,7 +196,7 @@ final class GatewayHistoryIT {
 
     @Test
     void theValueOfAKeyIsItsNewestRecordInAnyPartition() throws Exception {
-        broker.topic("state", 2);
+        broker.topic("state", 2, "retention.ms", "-1");
         try (KafkaProducer<String, String> producer = producer(Map.of())) {
             for (int partition = 0; partition < 2; partition++) {
                 producer.send(new ProducerRecord<>("state", partition, 10L + partition, "a/b+c", "value " + partition));

@@ -301,7 +301,7 @@ final class GatewayKeysIT {
 
     @Test
     void theNewestRecordsComeInTheOrderOfTimeAndThenWhatIsWritten() throws Exception {
-        broker.topic("history", 3);
+        broker.topic("history", 3, "retention.ms", "-1");
         for (int i = 0; i < 2_000; i++) {
             producer.send(
                     i % 100 == 0

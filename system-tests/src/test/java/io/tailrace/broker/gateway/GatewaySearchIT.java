@@ -43,8 +43,9 @@ final class GatewaySearchIT {
     @BeforeAll
     static void start() throws Exception {
         node = BrokerFixture.start(dir);
-        node.topic("found", 3);
-        node.topic("large", 3);
+        // The timestamps are older than the default retention.
+        node.topic("found", 3, "retention.ms", "-1");
+        node.topic("large", 3, "retention.ms", "-1");
         try (KafkaProducer<byte[], byte[]> producer = node.producer("compression.type", "lz4", "linger.ms", "20")) {
             for (int i = 0; i < RECORDS; i++) {
                 String value = "{\"n\":" + i + ",\"city\":\"" + (i % 10_000 == 7 ? "Z\u00fcrich" : "Basel") + "\"}";
@@ -185,11 +186,11 @@ final class GatewaySearchIT {
         return search("found", wish);
     }
 
-    /** Asks until there is something, or nothing more. */
+    /** Continues a search until it has its limit of records or is complete. On a busy machine, a response may end early. */
     private static List<JsonObject> search(String topic, String wish) throws Exception {
         List<JsonObject> answers = new ArrayList<>();
         JsonObject next = new JsonObject(wish);
-        int found = 0;
+        int missing = next.getInteger("limit", 50);
         while (true) {
             HttpResponse<String> response = post(topic, next.encode());
             assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
@@ -198,9 +199,9 @@ final class GatewaySearchIT {
                 continue; // the shards of a busy machine did not answer in time, and it says so
             }
             answers.add(answer);
-            found += answer.getJsonArray("records").size();
-            next.put("rest", answer.getJsonArray("rest"));
-            if (answer.getJsonArray("rest") == null || found >= next.getInteger("limit", 50)) {
+            missing -= answer.getJsonArray("records").size();
+            next.put("rest", answer.getJsonArray("rest")).put("limit", missing);
+            if (answer.getJsonArray("rest") == null || missing <= 0) {
                 return answers;
             }
         }

@@ -190,7 +190,7 @@ class ReactiveClientIT {
 
     @Test
     void compressesHeadersAndNullsIncluded() {
-        fixture.broker().topic("compressed", 1);
+        fixture.broker().topic("compressed", 1, "retention.ms", "-1");
         TailraceClient own = TailraceClient.create(
                 fixture.vertx(), ClientOptions.of(fixture.broker().address()).withCompression(CompressionType.ZSTD));
         ProducerRecord<String, String> record = new ProducerRecord<>(
