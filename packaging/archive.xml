@@ -33,6 +33,7 @@
       <includes>
         <include>*.properties</include>
         <include>*.json</include>
+        <include>prometheus-alerts.yml</include>
       </includes>
     </fileSet>
     <fileSet>
