@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.stream.Stream;
+import javassist.ClassMap;
 import javassist.bytecode.AccessFlag;
 import javassist.bytecode.ClassFile;
 import javassist.bytecode.MethodInfo;
@@ -32,6 +33,17 @@ final class ReleasedApi {
     /** The libraries' packages. Of the module for schemas, only the types that the client's signatures name are API. */
     private static final String API = "io/tailrace/((client(/reactor|/messaging)?|schemas/client|testing)/[^/]+"
             + "|schemas/(ParsedSchema|SchemaType|SchemaReference|InvalidDataException))\\.class";
+
+    /** Undoes the relocation in the released client jar, because the build compares classes before it relocates them. */
+    private static final ClassMap ORIGINAL_NAMES = new ClassMap() {
+        @Override
+        public String get(Object name) {
+            String original = name.toString()
+                    .replace("io/tailrace/client/kafka/", "org/apache/kafka/common/")
+                    .replace("io/tailrace/client/protocol/", "io/tailrace/protocol/");
+            return original.equals(name) ? null : original;
+        }
+    };
 
     private ReleasedApi() {}
 
@@ -73,6 +85,7 @@ final class ReleasedApi {
                     .toList()) {
                 try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(Files.readAllBytes(file)))) {
                     ClassFile type = new ClassFile(in);
+                    type.renameClass(ORIGINAL_NAMES);
                     classes.put(type.getName(), type);
                 }
             }
