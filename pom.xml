@@ -20,6 +20,7 @@
 
   <!-- In the order of the arrows: a module depends only on modules above it (docs/architecture.md). -->
   <modules>
+    <module>test-support</module>
     <module>protocol</module>
     <module>log-store</module>
     <module>cluster</module>
@@ -31,8 +32,15 @@
     <module>verticles/partitions</module>
     <module>verticles/coordinators</module>
     <module>verticles/api</module>
+    <module>verticles/object-store</module>
     <module>verticles/backup</module>
+    <module>verticles/tiering</module>
     <module>verticles/multi-node-tests</module>
+    <module>websocket-gateway/core</module>
+    <module>websocket-gateway/pages</module>
+    <module>websocket-gateway/admin</module>
+    <module>websocket-gateway/http-api</module>
+    <module>websocket-gateway/console</module>
     <module>websocket-gateway</module>
     <module>client/bom</module>
     <module>client</module>
@@ -40,9 +48,14 @@
     <module>client-reactor</module>
     <module>client-schemas</module>
     <module>test-kit</module>
+    <module>bench</module>
     <module>cli</module>
     <module>verticles/mirror</module>
     <module>verticles/registry</module>
+    <module>verticles/config</module>
+    <module>verticles/access</module>
+    <module>verticles/metrics</module>
+    <module>verticles/kafka-tools</module>
     <module>verticles</module>
     <module>test-kit/node</module>
     <module>test-kit/quarkus</module>
@@ -173,6 +186,19 @@
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client-schemas</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-test-kit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-cli</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-test-support</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-gateway-core</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-gateway-pages</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-gateway-admin</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-gateway-console</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-gateway-http-api</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-object-store</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-tiering</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-config</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-access</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-metrics</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-kafka-tools</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-bench</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.vertx</groupId><artifactId>vertx-core</artifactId><version>${vertx.version}</version></dependency>
       <dependency><groupId>io.vertx</groupId><artifactId>vertx-web</artifactId><version>${vertx.version}</version></dependency>
       <dependency><groupId>io.vertx</groupId><artifactId>vertx-junit5</artifactId><version>${vertx.version}</version></dependency>

@@ -11,16 +11,16 @@
   </parent>
   <artifactId>tailrace-cli</artifactId>
   <name>Tailrace command line</name>
-  <description>The commands that talk to a cluster, and the bench.</description>
+  <description>The commands that talk to a cluster.</description>
 
   <dependencies>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-protocol</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client</artifactId><version>${project.version}</version><classifier>${client.classifier}</classifier></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-schemas</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-bench</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-core</artifactId></dependency>
     <dependency><groupId>io.smallrye.reactive</groupId><artifactId>mutiny</artifactId></dependency>
-    <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
   </dependencies>
 </project>

@@ -11,10 +11,7 @@
   </parent>
   <artifactId>tailrace-broker</artifactId>
   <name>Tailrace broker</name>
-  <description>The broker: puts the modules in the folders here together with the gateway; configuration, commands, access, metrics.</description>
-
-  <properties>
-  </properties>
+  <description>Connects the modules in the folders here with the gateway, and starts and stops a node.</description>
 
   <dependencies>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-protocol</artifactId></dependency>
@@ -28,24 +25,26 @@
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-partitions</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-coordinators</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-api</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-object-store</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-backup</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-tiering</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-mirror</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-registry</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-config</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-access</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-metrics</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-kafka-tools</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-websocket-gateway</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client</artifactId><version>${project.version}</version><classifier>${client.classifier}</classifier></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-cli</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-core</artifactId></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-hazelcast</artifactId></dependency>
-    <dependency><groupId>io.smallrye.config</groupId><artifactId>smallrye-config</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId></dependency>
-    <dependency><groupId>org.bitbucket.b_c</groupId><artifactId>jose4j</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
-    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-listener</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-test-support</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-junit5</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>

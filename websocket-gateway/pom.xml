@@ -11,15 +11,16 @@
   </parent>
   <artifactId>tailrace-websocket-gateway</artifactId>
   <name>Tailrace gateway</name>
-  <description>WebSocket, SSE and HTTP gateway, web console and browser client.</description>
+  <description>Serves the modules in the folders here on one port, together with the browser client.</description>
 
   <dependencies>
-    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-cluster</artifactId></dependency>
-    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-schemas</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-gateway-core</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-gateway-pages</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-gateway-admin</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-gateway-http-api</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-gateway-console</artifactId></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-core</artifactId></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-web</artifactId></dependency>
-    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
-    <dependency><groupId>io.vertx</groupId><artifactId>vertx-junit5</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>

@@ -21,12 +21,11 @@
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-runtime</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-controller</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-coordinators</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-object-store</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-core</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
-    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-listener</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-test-support</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-junit5</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { csvHead, csvRecord, jsonLine, recordsOf } from '../../main/web/console/files.js';
+import { csvHead, csvRecord, jsonLine, recordsOf } from '../../../console/src/main/web/console/files.js';
 
 const RECORDS = [
   ['=1+2', '+44 1'], ['-5', '@x'], ['\'=x', '\'\'=x'], ['', null], [null, ''], [new Uint8Array([255, 0]), 'a "b", c;\r\nd\té😀'], [' x ', '"'], ['k', '12345678901234567890'],

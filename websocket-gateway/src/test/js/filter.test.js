@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addressOf, stateOf } from '../../main/web/console/address.js';
-import { divide, fieldOf, parse, suggestion, textTest, unsupported } from '../../main/web/console/filter.js';
+import { addressOf, stateOf } from '../../../console/src/main/web/console/address.js';
+import { divide, fieldOf, parse, suggestion, textTest, unsupported } from '../../../console/src/main/web/console/filter.js';
 
 test('tests of key, headers and fields are those of the protocol, and the rest is text', () => {
   assert.deepEqual(parse('key:a header.type:b json.total>=1e2 json.name:"Mira K" json.city:O* lost order'), {

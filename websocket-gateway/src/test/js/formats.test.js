@@ -4,10 +4,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { deflateRawSync } from 'node:zlib';
-import { avroFile, inflated } from '../../main/web/console/avro.js';
-import { json } from '../../main/web/console/bytes.js';
-import { read } from '../../main/web/console/formats.js';
-import { msgpack } from '../../main/web/console/msgpack.js';
+import { avroFile, inflated } from '../../../console/src/main/web/console/avro.js';
+import { json } from '../../../console/src/main/web/console/bytes.js';
+import { read } from '../../../console/src/main/web/console/formats.js';
+import { msgpack } from '../../../console/src/main/web/console/msgpack.js';
 
 const bytes = (...all) => new Uint8Array(all.flat());
 const text = (it) => [...new TextEncoder().encode(it)];

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { byTime } from '../../main/web/console/live.js';
+import { byTime } from '../../../console/src/main/web/console/live.js';
 
 const record = (partition, offset, timestamp) => ({ partition, offset, timestamp });
 

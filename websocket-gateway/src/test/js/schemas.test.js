@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '../../main/web/client.js';
-import { compact, sideBySide } from '../../main/web/console/diff.js';
-import { divide, parse } from '../../main/web/console/filter.js';
-import { cutSize, partOf } from '../../main/web/console/formats.js';
+import { compact, sideBySide } from '../../../console/src/main/web/console/diff.js';
+import { divide, parse } from '../../../console/src/main/web/console/filter.js';
+import { cutSize, partOf } from '../../../console/src/main/web/console/formats.js';
 
 const LIMITS = { frameBytes: 1 << 21, subscriptions: 128, publishRecords: 256, publishBytes: 1 << 22, pingMs: 25_000 };
 const STORED = { offset: 0, timestamp: 0, key: null, value: { base64: 'AAAAAAE=' } };

@@ -2,6 +2,7 @@
 package io.tailrace.broker;
 
 import io.tailrace.broker.conversation.KafkaProcess;
+import io.tailrace.support.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
-import static io.tailrace.broker.Eventually.await;
+import static io.tailrace.support.Eventually.await;
 
+import io.tailrace.support.Eventually;
+import io.tailrace.support.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.browser;
 
-import io.tailrace.broker.Eventually;
+import io.tailrace.support.Eventually;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

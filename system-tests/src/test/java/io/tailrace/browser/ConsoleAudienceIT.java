@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.tailrace.broker.ClusterProcesses;
-import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.gateway.Socket;
+import io.tailrace.support.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;

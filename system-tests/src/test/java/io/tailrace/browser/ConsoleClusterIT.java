@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.tailrace.broker.ClusterProcesses;
-import io.tailrace.broker.FreePorts;
+import io.tailrace.support.FreePorts;
 import io.vertx.core.json.JsonObject;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
-import io.tailrace.broker.backup.store.ObjectStore;
 import io.tailrace.broker.controller.MetaProperties;
 import io.tailrace.broker.replication.ReplicaTransport;
+import io.tailrace.broker.store.ObjectStore;
 import io.tailrace.broker.tiered.TieringSettings;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.vertx.core.Context;

@@ -4,6 +4,7 @@ package io.tailrace.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.config.BrokerConfig;
+import io.tailrace.support.Golden;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -4,13 +4,13 @@ package io.tailrace.broker.access;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ClusterConfig;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.peer.PeerSecret;
 import io.tailrace.broker.peer.PeerVerticle;
 import io.tailrace.broker.trust.NodeTls;
+import io.tailrace.support.FreePorts;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;

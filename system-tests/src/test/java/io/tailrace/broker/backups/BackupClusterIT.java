@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.ClusterProcesses;
-import io.tailrace.broker.Eventually;
-import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.transaction.OneEpochProducer;
+import io.tailrace.support.Eventually;
+import io.tailrace.support.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

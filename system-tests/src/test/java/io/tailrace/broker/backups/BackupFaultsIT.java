@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backups;
 
-import static io.tailrace.broker.Eventually.await;
 import static io.tailrace.broker.backups.Backups.awaitStatus;
 import static io.tailrace.broker.backups.Backups.command;
 import static io.tailrace.broker.backups.Backups.files;
 import static io.tailrace.broker.backups.Backups.record;
 import static io.tailrace.broker.backups.Backups.records;
+import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;

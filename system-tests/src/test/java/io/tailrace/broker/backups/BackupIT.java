@@ -11,7 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
-import io.tailrace.broker.Eventually;
+import io.tailrace.support.Eventually;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backups;
 
-import static io.tailrace.broker.Eventually.await;
+import static io.tailrace.support.Eventually.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.backup.format.BackupFolder;
 import io.tailrace.broker.backup.format.PointName;
-import io.tailrace.broker.backup.store.DirectoryStore;
-import io.tailrace.broker.backup.store.ObjectStore;
 import io.tailrace.broker.command.Commands;
+import io.tailrace.broker.store.DirectoryStore;
+import io.tailrace.broker.store.ObjectStore;
 import io.tailrace.client.cli.CommandLine;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

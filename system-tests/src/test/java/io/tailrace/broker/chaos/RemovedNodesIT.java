@@ -4,8 +4,8 @@ package io.tailrace.broker.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
-import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.support.FreePorts;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

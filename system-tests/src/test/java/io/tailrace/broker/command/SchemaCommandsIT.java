@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
-import io.tailrace.broker.FreePorts;
+import io.tailrace.support.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -4,8 +4,8 @@ package io.tailrace.broker.conversation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
-import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.conversation.Recording.Recorded;
+import io.tailrace.support.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.ClusterProcesses;
-import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.records.TroubledTopics;
+import io.tailrace.support.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;

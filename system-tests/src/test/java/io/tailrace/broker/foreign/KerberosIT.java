@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.foreign;
 
-import static io.tailrace.broker.Eventually.await;
+import static io.tailrace.support.Eventually.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
-import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.config.BrokerConfig;
+import io.tailrace.support.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.foreign;
 
-import static io.tailrace.broker.Eventually.await;
-import static io.tailrace.broker.Eventually.eventually;
+import static io.tailrace.support.Eventually.await;
+import static io.tailrace.support.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;

@@ -4,7 +4,7 @@ package io.tailrace.broker.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
-import io.tailrace.broker.Eventually;
+import io.tailrace.support.Eventually;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;

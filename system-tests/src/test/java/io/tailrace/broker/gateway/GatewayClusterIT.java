@@ -4,8 +4,8 @@ package io.tailrace.broker.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
-import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.schemas.AvroOrders;
+import io.tailrace.support.FreePorts;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;

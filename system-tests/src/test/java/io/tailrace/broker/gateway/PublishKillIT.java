@@ -3,8 +3,8 @@ package io.tailrace.broker.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.NodeProcess;
+import io.tailrace.support.FreePorts;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;

@@ -4,9 +4,9 @@ package io.tailrace.broker.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
-import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.NodeProcess;
 import io.tailrace.broker.group.ConsumerFleet.Protocol;
+import io.tailrace.support.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -41,6 +41,7 @@ final class ArrowsTest {
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
             .withImportOption(location -> !location.contains("-tests.jar") && !location.contains(TESTS))
+            .withImportOption(location -> !location.contains("/io/tailrace/support/"))
             .withImportOption(location -> !location.contains("/client/kafka/")) // Kafka's, packed into the client's jar
             .importPackages("io.tailrace");
 
@@ -78,7 +79,7 @@ final class ArrowsTest {
             "api.topic",
             "api.cluster",
             "api.share",
-            "backup.store",
+            "store",
             "backup.format",
             "backup.restore",
             "backup",

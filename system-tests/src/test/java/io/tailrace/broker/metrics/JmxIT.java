@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.ClusterProcesses.Place;
-import io.tailrace.broker.FreePorts;
+import io.tailrace.support.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;

@@ -4,9 +4,9 @@ package io.tailrace.broker.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
-import io.tailrace.broker.Eventually;
-import io.tailrace.broker.Golden;
 import io.tailrace.broker.gateway.Socket;
+import io.tailrace.support.Eventually;
+import io.tailrace.support.Golden;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;

@@ -3,7 +3,7 @@ package io.tailrace.broker.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.FreePorts;
+import io.tailrace.support.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

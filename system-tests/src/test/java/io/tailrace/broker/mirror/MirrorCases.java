@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
-import static io.tailrace.broker.Eventually.eventually;
+import static io.tailrace.support.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
-import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.access.Certificates;
 import io.tailrace.protocol.record.RecordBatchView;
+import io.tailrace.support.FreePorts;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
-import static io.tailrace.broker.Eventually.eventually;
+import static io.tailrace.support.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
-import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.command.TypedLine;
+import io.tailrace.support.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;

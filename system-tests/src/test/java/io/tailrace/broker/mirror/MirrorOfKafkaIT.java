@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
-import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.conversation.KafkaProcess;
+import io.tailrace.support.FreePorts;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;

@@ -4,7 +4,7 @@ package io.tailrace.broker.mirror;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
-import io.tailrace.broker.FreePorts;
+import io.tailrace.support.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

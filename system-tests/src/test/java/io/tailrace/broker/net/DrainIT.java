@@ -3,8 +3,8 @@ package io.tailrace.broker.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.Eventually;
 import io.tailrace.broker.NodeProcess;
+import io.tailrace.support.Eventually;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketException;

@@ -2,7 +2,7 @@
 package io.tailrace.broker.reactive;
 
 import static io.tailrace.broker.AnyBroker.name;
-import static io.tailrace.broker.Eventually.await;
+import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.smallrye.mutiny.Multi;

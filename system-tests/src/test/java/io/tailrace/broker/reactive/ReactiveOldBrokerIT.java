@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.reactive;
 
-import static io.tailrace.broker.Eventually.await;
+import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.smallrye.mutiny.Multi;
 import io.tailrace.broker.BrokerFixture;
-import io.tailrace.broker.FreePorts;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.Consumer;
 import io.tailrace.client.Delivery;
 import io.tailrace.client.Producer;
 import io.tailrace.client.Start;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.support.FreePorts;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
 import java.time.Duration;

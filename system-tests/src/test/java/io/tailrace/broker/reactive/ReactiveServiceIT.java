@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.reactive;
 
-import static io.tailrace.broker.Eventually.await;
+import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,8 +10,6 @@ import io.smallrye.mutiny.Uni;
 import io.smallrye.mutiny.helpers.test.AssertSubscriber;
 import io.smallrye.mutiny.helpers.test.UniAssertSubscriber;
 import io.tailrace.broker.BrokerFixture;
-import io.tailrace.broker.Eventually;
-import io.tailrace.broker.FreePorts;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.Consumer;
 import io.tailrace.client.Delivery;
@@ -19,6 +17,8 @@ import io.tailrace.client.OnFailure;
 import io.tailrace.client.Producer;
 import io.tailrace.client.Start;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.support.Eventually;
+import io.tailrace.support.FreePorts;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
 import java.time.Duration;

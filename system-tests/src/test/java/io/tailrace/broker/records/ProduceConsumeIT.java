@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
-import io.tailrace.broker.Eventually;
+import io.tailrace.support.Eventually;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

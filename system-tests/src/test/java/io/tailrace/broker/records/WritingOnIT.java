@@ -4,7 +4,7 @@ package io.tailrace.broker.records;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
-import io.tailrace.broker.FreePorts;
+import io.tailrace.support.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

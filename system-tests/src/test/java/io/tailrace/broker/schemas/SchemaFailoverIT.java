@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.schemas;
 
-import static io.tailrace.broker.Eventually.await;
 import static io.tailrace.broker.schemas.RegistryHttp.schema;
+import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
-import io.tailrace.broker.FreePorts;
+import io.tailrace.support.FreePorts;
 import io.vertx.core.json.JsonArray;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.schemas;
 
-import static io.tailrace.broker.Eventually.await;
 import static io.tailrace.broker.schemas.RegistryHttp.body;
 import static io.tailrace.broker.schemas.RegistryHttp.schema;
+import static io.tailrace.support.Eventually.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
-import io.tailrace.broker.FreePorts;
+import io.tailrace.support.FreePorts;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;

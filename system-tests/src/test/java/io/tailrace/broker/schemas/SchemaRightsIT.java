@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.schemas;
 
-import static io.tailrace.broker.Eventually.await;
 import static io.tailrace.broker.schemas.RegistryHttp.body;
 import static io.tailrace.broker.schemas.RegistryHttp.schema;
+import static io.tailrace.support.Eventually.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -3,13 +3,13 @@ package io.tailrace.broker.simulation;
 
 import io.tailrace.broker.ClusterLinks;
 import io.tailrace.broker.NodeCore;
-import io.tailrace.broker.backup.store.ObjectStore;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.controller.MetaProperties;
 import io.tailrace.broker.replication.LinkReplicaTransport;
 import io.tailrace.broker.replication.ReplicaTransport;
 import io.tailrace.broker.simulation.platform.SimProcess;
 import io.tailrace.broker.simulation.platform.SimVertx;
+import io.tailrace.broker.store.ObjectStore;
 import io.tailrace.broker.tiered.TieringSettings;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.log.LogDirectories;

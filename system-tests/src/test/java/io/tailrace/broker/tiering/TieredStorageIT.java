@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiering;
 
-import static io.tailrace.broker.Eventually.await;
 import static io.tailrace.broker.tiering.Tiers.awaitLocalStart;
 import static io.tailrace.broker.tiering.Tiers.configure;
 import static io.tailrace.broker.tiering.Tiers.eventually;
@@ -10,6 +9,7 @@ import static io.tailrace.broker.tiering.Tiers.offset;
 import static io.tailrace.broker.tiering.Tiers.read;
 import static io.tailrace.broker.tiering.Tiers.topicSettings;
 import static io.tailrace.broker.tiering.Tiers.write;
+import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiering;
 
-import static io.tailrace.broker.Eventually.await;
+import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.ClusterProcesses;
-import io.tailrace.broker.backup.store.ObjectStore;
-import io.tailrace.broker.backup.store.StoreAddress;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.RemoteStorageKeys;
+import io.tailrace.broker.store.ObjectStore;
+import io.tailrace.broker.store.StoreAddress;
 import io.tailrace.log.TopicSettings;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tools;
 
-import static io.tailrace.broker.Eventually.await;
+import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.FreePorts;
-import io.tailrace.broker.Golden;
 import io.tailrace.broker.tools.Installation.Result;
+import io.tailrace.support.FreePorts;
+import io.tailrace.support.Golden;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;

@@ -8,7 +8,7 @@ import io.tailrace.broker.backup.format.PointName;
 import io.tailrace.broker.backup.format.RestorePoint;
 import io.tailrace.broker.backup.restore.PointSurvey;
 import io.tailrace.broker.backup.restore.RestoredCluster;
-import io.tailrace.broker.backup.store.ObjectStore;
+import io.tailrace.broker.store.ObjectStore;
 import io.tailrace.cluster.access.AccessImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.TopicImage;

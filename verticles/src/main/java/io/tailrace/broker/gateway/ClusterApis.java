@@ -4,7 +4,7 @@ package io.tailrace.broker.gateway;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.access.Visitor;
-import io.tailrace.gateway.admin.KafkaApis;
+import io.tailrace.gateway.kafka.KafkaApis;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.tailrace.broker.kafkatools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.Golden;
+import io.tailrace.support.Golden;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

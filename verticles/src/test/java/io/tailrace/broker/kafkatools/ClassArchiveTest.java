@@ -4,7 +4,7 @@ package io.tailrace.broker.kafkatools;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.Golden;
+import io.tailrace.support.Golden;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -4,7 +4,7 @@ package io.tailrace.broker.kafkatools;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.Golden;
+import io.tailrace.support.Golden;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,11 +2,11 @@
 package io.tailrace.gateway.server;
 
 import io.tailrace.cluster.metadata.MetadataView;
-import io.tailrace.gateway.KafkaSockets;
 import io.tailrace.gateway.access.Access;
 import io.tailrace.gateway.decoding.RegistryLag;
 import io.tailrace.gateway.frames.SocketFlusher;
 import io.tailrace.gateway.http.OriginPolicy;
+import io.tailrace.gateway.kafka.KafkaSockets;
 import io.tailrace.gateway.login.HttpAuthenticator;
 import io.tailrace.gateway.loop.History;
 import io.tailrace.gateway.loop.LoopDependencies;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup;
 
-import io.tailrace.broker.backup.store.Deadlines;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.controller.ControllerClient;
 import io.tailrace.broker.nodes.NodeApis;
+import io.tailrace.broker.store.Deadlines;
 import io.tailrace.broker.transaction.MarkerGate;
 import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.config.TopicConfigs;

@@ -2,8 +2,8 @@
 package io.tailrace.broker.backup;
 
 import io.tailrace.broker.backup.format.BackupFolder;
-import io.tailrace.broker.backup.store.Deadlines;
-import io.tailrace.broker.backup.store.StoreLostException;
+import io.tailrace.broker.store.Deadlines;
+import io.tailrace.broker.store.StoreLostException;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.Map;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup;
 
-import io.tailrace.broker.backup.store.StoreAddress;
+import io.tailrace.broker.store.StoreAddress;
 
 /**
  * The operator's settings for a backup.

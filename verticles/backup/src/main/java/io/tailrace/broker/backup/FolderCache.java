@@ -3,7 +3,7 @@ package io.tailrace.broker.backup;
 
 import io.tailrace.broker.backup.format.BackupFolder;
 import io.tailrace.broker.backup.format.RestorePoint;
-import io.tailrace.broker.backup.store.ObjectStore;
+import io.tailrace.broker.store.ObjectStore;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import java.io.IOException;

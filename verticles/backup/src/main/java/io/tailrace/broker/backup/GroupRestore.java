@@ -5,7 +5,7 @@ import io.tailrace.broker.backup.format.RestorePoint;
 import io.tailrace.broker.backup.format.SavedPositions;
 import io.tailrace.broker.backup.format.SavedShareOffsets;
 import io.tailrace.broker.backup.restore.Findings;
-import io.tailrace.broker.backup.store.Deadlines;
+import io.tailrace.broker.store.Deadlines;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -5,8 +5,8 @@ import io.tailrace.broker.backup.format.BackupFolder;
 import io.tailrace.broker.backup.format.Catalog;
 import io.tailrace.broker.backup.format.ObjectId;
 import io.tailrace.broker.backup.format.PointName;
-import io.tailrace.broker.backup.store.DamagedObjectException;
-import io.tailrace.broker.backup.store.Deadlines;
+import io.tailrace.broker.store.DamagedObjectException;
+import io.tailrace.broker.store.Deadlines;
 import java.io.IOException;
 
 /**

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup;
 
-import io.tailrace.broker.backup.store.Deadlines;
+import io.tailrace.broker.store.Deadlines;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.io.IOException;

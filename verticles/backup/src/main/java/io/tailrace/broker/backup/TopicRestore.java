@@ -7,7 +7,7 @@ import io.tailrace.broker.backup.format.PartitionCopy;
 import io.tailrace.broker.backup.format.RestorePoint;
 import io.tailrace.broker.backup.format.RestoredBatches;
 import io.tailrace.broker.backup.restore.Findings;
-import io.tailrace.broker.backup.store.Deadlines;
+import io.tailrace.broker.store.Deadlines;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.ClusterImage;

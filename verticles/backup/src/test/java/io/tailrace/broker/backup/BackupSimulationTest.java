@@ -9,7 +9,7 @@ import io.tailrace.broker.backup.format.PartitionCopy;
 import io.tailrace.broker.backup.format.PointName;
 import io.tailrace.broker.backup.format.RestorePoint;
 import io.tailrace.broker.backup.format.RestoredBatches;
-import io.tailrace.broker.backup.store.StoreKey;
+import io.tailrace.broker.store.StoreKey;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.log.LogConfig;
 import java.io.IOException;

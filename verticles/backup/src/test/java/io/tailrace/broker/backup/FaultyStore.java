@@ -3,7 +3,7 @@ package io.tailrace.broker.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.backup.store.ObjectStore;
+import io.tailrace.broker.store.ObjectStore;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;

@@ -9,7 +9,7 @@ import io.tailrace.broker.backup.format.MissingRange;
 import io.tailrace.broker.backup.format.ObjectId;
 import io.tailrace.broker.backup.format.PartitionCopy;
 import io.tailrace.broker.backup.format.RestoredBatches;
-import io.tailrace.broker.backup.store.DecryptedRange;
+import io.tailrace.broker.store.DecryptedRange;
 import io.tailrace.cluster.bus.PartitionKey;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -4,6 +4,7 @@ package io.tailrace.broker.quorum;
 import io.tailrace.broker.quorum.QuorumConfig.Voter;
 import io.tailrace.cluster.metadata.LogPosition;
 import io.tailrace.cluster.metadata.MetadataLog;
+import io.tailrace.log.disk.SyncedFile;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -5,7 +5,7 @@ import static io.tailrace.broker.net.ListenerFixture.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.Eventually;
+import io.tailrace.support.Eventually;
 import io.vertx.core.Future;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.net.PfxOptions;

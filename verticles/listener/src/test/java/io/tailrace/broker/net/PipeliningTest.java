@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.net;
 
-import static io.tailrace.broker.Eventually.await;
 import static io.tailrace.broker.net.ListenerFixture.api;
+import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.Eventually;
 import io.tailrace.broker.request.Responses;
+import io.tailrace.support.Eventually;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.ByteArrayOutputStream;

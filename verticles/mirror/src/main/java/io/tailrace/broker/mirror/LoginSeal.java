@@ -3,7 +3,7 @@ package io.tailrace.broker.mirror;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tailrace.broker.backup.store.StoreKey;
+import io.tailrace.broker.store.StoreKey;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.util.Arrays;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.hazelcast.core.Hazelcast;
 import com.hazelcast.core.HazelcastInstance;
-import io.tailrace.broker.FreePorts;
+import io.tailrace.support.FreePorts;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.ArrayList;

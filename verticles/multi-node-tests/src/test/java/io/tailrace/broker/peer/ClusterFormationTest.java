@@ -3,10 +3,10 @@ package io.tailrace.broker.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.peer.ClusterFormation.Identity;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.cluster.metadata.QuorumView;
+import io.tailrace.support.FreePorts;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.net.InetAddress;

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.ConnectTimeoutException;
-import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.broker.trust.NodeTls.Mode;
+import io.tailrace.support.FreePorts;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;

@@ -4,10 +4,10 @@ package io.tailrace.broker.replication;
 import static io.tailrace.broker.replication.TestNode.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.Eventually;
 import io.tailrace.broker.controller.TestController;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.support.Eventually;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -4,12 +4,12 @@ package io.tailrace.broker.replication;
 import static io.tailrace.broker.replication.TestNode.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.Eventually;
 import io.tailrace.broker.controller.TestController;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.log.LogRead;
+import io.tailrace.support.Eventually;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.replication;
 
-import static io.tailrace.broker.Eventually.until;
+import static io.tailrace.support.Eventually.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.controller.TestController;

@@ -3,10 +3,10 @@ package io.tailrace.broker.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.controller.TestController;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.support.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
-import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.peer.PeerSecret;
 import io.tailrace.broker.peer.PeerVerticle;
@@ -15,6 +14,7 @@ import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.cluster.bus.ReplicaMessage;
 import io.tailrace.cluster.replication.FetchAnswer;
 import io.tailrace.cluster.replication.FetchPosition;
+import io.tailrace.support.FreePorts;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

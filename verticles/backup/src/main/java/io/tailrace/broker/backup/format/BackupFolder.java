@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup.format;
 
-import io.tailrace.broker.backup.store.DamagedObjectException;
-import io.tailrace.broker.backup.store.DecryptedRange;
-import io.tailrace.broker.backup.store.EncryptedUpload;
-import io.tailrace.broker.backup.store.ObjectStore;
-import io.tailrace.broker.backup.store.ObjectVerifier;
-import io.tailrace.broker.backup.store.StoreKey;
+import io.tailrace.broker.store.DamagedObjectException;
+import io.tailrace.broker.store.DecryptedRange;
+import io.tailrace.broker.store.EncryptedUpload;
+import io.tailrace.broker.store.ObjectStore;
+import io.tailrace.broker.store.ObjectVerifier;
+import io.tailrace.broker.store.StoreKey;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;

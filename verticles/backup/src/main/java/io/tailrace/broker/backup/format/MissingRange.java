@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup.format;
 
-import io.tailrace.broker.backup.store.DamagedObjectException;
+import io.tailrace.broker.store.DamagedObjectException;
 import java.io.IOException;
 
 /**

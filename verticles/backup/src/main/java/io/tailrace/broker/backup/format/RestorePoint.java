@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup.format;
 
-import io.tailrace.broker.backup.store.ObjectStore;
+import io.tailrace.broker.store.ObjectStore;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.io.IOException;
 import java.time.Instant;

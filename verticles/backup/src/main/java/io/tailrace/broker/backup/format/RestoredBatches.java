@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup.format;
 
-import io.tailrace.broker.backup.store.DamagedObjectException;
-import io.tailrace.broker.backup.store.Deadlines;
+import io.tailrace.broker.store.DamagedObjectException;
+import io.tailrace.broker.store.Deadlines;
 import io.tailrace.protocol.record.BatchChecks;
 import io.tailrace.protocol.record.BatchLayout;
 import io.tailrace.protocol.record.BatchVerdict;

@@ -7,7 +7,7 @@ import io.tailrace.broker.backup.format.BackupFolder;
 import io.tailrace.broker.backup.format.Catalog;
 import io.tailrace.broker.backup.format.ObjectId;
 import io.tailrace.broker.backup.format.PointName;
-import io.tailrace.broker.backup.store.DamagedObjectException;
+import io.tailrace.broker.store.DamagedObjectException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashMap;

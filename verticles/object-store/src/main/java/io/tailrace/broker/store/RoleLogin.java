@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.store;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps the credentials of a role, and renews them before they expire. Safe from any thread that may block. */
+final class RoleLogin implements S3Login.Source {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RoleLogin.class);
+
+    /** Credentials are renewed this long before they expire. An EC2 instance has new ones by then. */
+    private static final Duration MARGIN = Duration.ofMinutes(5);
+
+    private static final Duration PAUSE = Duration.ofSeconds(30);
+
+    private final AwsRole role;
+    private final AwsRole.Http http;
+    private final InstantSource clock;
+
+    private AwsRole.@Nullable Lease lease;
+    private Instant asked = Instant.EPOCH;
+
+    RoleLogin(AwsRole role, AwsRole.Http http, InstantSource clock) {
+        this.role = role;
+        this.http = http;
+        this.clock = clock;
+    }
+
+    @Override
+    public synchronized S3Login get() throws IOException {
+        Instant now = clock.instant();
+        if (lease == null || !now.isBefore(lease.end())) {
+            lease = role.lease(http);
+            asked = now;
+        } else if (now.isAfter(lease.end().minus(MARGIN)) && now.isAfter(asked.plus(PAUSE))) {
+            try {
+                lease = role.lease(http);
+            } catch (IOException failed) {
+                LOG.warn("the backup's credentials expire at {}: {}", lease.end(), failed.getMessage());
+            }
+            asked = clock.instant();
+        }
+        return lease.login();
+    }
+}

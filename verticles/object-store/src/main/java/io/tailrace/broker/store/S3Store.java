@@ -1,0 +1,320 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.store;
+
+import io.tailrace.broker.nodes.JvmProxy;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpClientRequest;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.PoolOptions;
+import io.vertx.core.http.RequestOptions;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.SocketException;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Objects in a bucket of an S3-compatible server, addressed by path. An object is one PUT, from a local file, so it needs little memory and
+ * leaves no parts behind. Reads, listings and deletions are retried. A PUT is retried only if the server has rejected its checksum: after any
+ * other failure it may have taken effect, and no name is written twice.
+ */
+final class S3Store implements ObjectStore {
+
+    private static final Logger LOG = LoggerFactory.getLogger(S3Store.class);
+
+    private static final int ATTEMPTS = 4;
+    private static final long FIRST_PAUSE_MS = 200;
+    private static final int CHUNK_BYTES = 256 << 10;
+    private static final int MAX_XML_BYTES = 4 << 20;
+    private static final int MAX_CONNECTIONS = 16;
+
+    /** Below the idle timeouts of servers, so that no request goes out on a connection that is being closed. */
+    private static final int KEEP_ALIVE_S = 10;
+
+    private final StoreAddress.InBucket address;
+    private final long timeoutMs;
+    private final Path spool;
+    private final HttpClient client;
+    private final S3Login.Source login;
+    private final Deadlines deadlines = new Deadlines();
+
+    S3Store(Vertx vertx, StoreAddress.InBucket address, long timeoutMs, Path spool, InstantSource clock) {
+        this.address = address;
+        this.timeoutMs = timeoutMs;
+        this.spool = spool;
+        this.client = vertx.createHttpClient(
+                new HttpClientOptions().setKeepAliveTimeout(KEEP_ALIVE_S).setMaxChunkSize(CHUNK_BYTES),
+                new PoolOptions().setHttp1MaxSize(MAX_CONNECTIONS));
+        this.login = address.role()
+                .<S3Login.Source>map(role -> new RoleLogin(role, this::askForLogin, clock))
+                .orElse(address.login());
+    }
+
+    @Override
+    public Upload create(String name) throws IOException {
+        MessageDigest md5 = md5();
+        FileChannel file = FileChannel.open(
+                spool.resolve("backup-" + UUID.randomUUID() + ".tmp"),
+                StandardOpenOption.CREATE_NEW,
+                StandardOpenOption.READ,
+                StandardOpenOption.WRITE,
+                StandardOpenOption.DELETE_ON_CLOSE);
+        return new Upload() {
+            @Override
+            public void write(byte[] bytes, int length) throws IOException {
+                md5.update(bytes, 0, length);
+                ByteBuffer rest = ByteBuffer.wrap(bytes, 0, length);
+                while (rest.hasRemaining()) {
+                    file.write(rest);
+                }
+            }
+
+            @Override
+            public void finish() throws IOException {
+                put(name, file, md5.digest());
+            }
+
+            @Override
+            public void close() {
+                try {
+                    file.close();
+                } catch (IOException failed) {
+                    throw new UncheckedIOException(failed);
+                }
+            }
+        };
+    }
+
+    /**
+     * Uploads an object. It sends Content-MD5, which every S3 server checks, and which buckets with Object Lock
+     * require.
+     */
+    private void put(String name, FileChannel file, byte[] md5) throws IOException {
+        Map<String, String> headers = Map.of(
+                "content-length", Long.toString(file.size()),
+                "content-md5", Base64.getEncoder().encodeToString(md5));
+        S3Signature.Unsigned request = request("PUT", name, Map.of(), headers);
+        S3Response response = exchange(request, file, MAX_XML_BYTES);
+        for (int attempt = 1; attempt < ATTEMPTS && isBadDigest(response); attempt++) {
+            LOG.warn("{}{} was damaged on its way to {}; sending it again", address, name, address.endpoint());
+            response = exchange(request, file, MAX_XML_BYTES);
+        }
+        require(response);
+    }
+
+    private static boolean isBadDigest(S3Response response) {
+        return response.status() == 400 && response.error().contains("BadDigest");
+    }
+
+    private static MessageDigest md5() {
+        try {
+            return MessageDigest.getInstance("MD5");
+        } catch (GeneralSecurityException missing) {
+            throw new IllegalStateException("this JDK has no MD5", missing);
+        }
+    }
+
+    @Override
+    public byte[] read(String name, long position, int length) throws IOException {
+        Map<String, String> range = Map.of("range", "bytes=" + position + "-" + (position + length - 1));
+        S3Response response = retried(request("GET", name, Map.of(), range), Math.max(length, MAX_XML_BYTES));
+        if (response.status() == 416) {
+            return new byte[0];
+        }
+        if (isMissingObject(response)) {
+            throw new NoSuchFileException(address + name);
+        }
+        Buffer body = require(response).body();
+        if (body.length() > length || (response.status() != 206 && position > 0)) {
+            throw new IOException(address.endpoint() + " does not support ranges of objects");
+        }
+        return body.getBytes();
+    }
+
+    @Override
+    public void list(String folder, Consumer<String> leaves) throws IOException {
+        String prefix = address.prefix() + (folder.isEmpty() ? "" : folder + "/");
+        Map<String, String> query = new HashMap<>(Map.of("list-type", "2", "delimiter", "/", "prefix", prefix));
+        while (true) {
+            Map<String, List<String>> page = require(retried(request("GET", "", query, Map.of()), MAX_XML_BYTES))
+                    .elements();
+            if (!page.containsKey("ListBucketResult")) {
+                throw new IOException(address.endpoint() + " does not list a bucket as an S3 server does");
+            }
+            Stream.of("Key", "Prefix")
+                    .flatMap(element -> page.getOrDefault(element, List.of()).stream())
+                    .filter(name -> name.startsWith(prefix) && name.length() > prefix.length())
+                    .forEach(name ->
+                            leaves.accept(name.substring(prefix.length()).replace("/", "")));
+            if (!page.getOrDefault("IsTruncated", List.of()).contains("true")) {
+                return;
+            }
+            String token = String.join("", page.getOrDefault("NextContinuationToken", List.of()));
+            if (token.isEmpty() || token.equals(query.put("continuation-token", token))) {
+                throw new IOException(address.endpoint() + " does not continue the listing of " + address);
+            }
+        }
+    }
+
+    @Override
+    public void delete(String name) throws IOException {
+        S3Response response = retried(request("DELETE", name, Map.of(), Map.of()), MAX_XML_BYTES);
+        if (!isMissingObject(response)) {
+            require(response);
+        }
+    }
+
+    private static boolean isMissingObject(S3Response response) {
+        return response.status() == 404 && response.error().contains("NoSuchKey");
+    }
+
+    private S3Response require(S3Response response) throws IOException {
+        if (!response.isOk()) {
+            throw new IOException(address + ": " + address.endpoint() + " returned " + response.error());
+        }
+        return response;
+    }
+
+    /** @param name empty for the bucket itself */
+    private S3Signature.Unsigned request(
+            String method, String name, Map<String, String> query, Map<String, String> headers) {
+        String key = name.isEmpty() ? "" : "/" + address.prefix() + name;
+        String path = "/" + S3Signature.encode(address.bucket() + key).replace("%2F", "/");
+        Map<String, String> all = new HashMap<>(headers);
+        all.put("host", address.endpoint().getRawAuthority());
+        return new S3Signature.Unsigned(
+                method, path, query, all, method.equals("PUT") ? S3Signature.UNSIGNED : S3Signature.EMPTY);
+    }
+
+    private S3Response retried(S3Signature.Unsigned request, int maxBytes) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                S3Response response = exchange(request, null, maxBytes);
+                if (!response.isTransient() || attempt == ATTEMPTS) {
+                    return response;
+                }
+            } catch (IOException failed) {
+                if (attempt == ATTEMPTS) {
+                    throw failed;
+                }
+            }
+            deadlines.pause(ThreadLocalRandom.current().nextLong(FIRST_PAUSE_MS << attempt));
+        }
+    }
+
+    private S3Response exchange(S3Signature.Unsigned unsigned, @Nullable FileChannel body, int maxBytes)
+            throws IOException {
+        String query = unsigned.query().isEmpty() ? "" : "?" + unsigned.queryText();
+        RequestOptions options = JvmProxy.requestTo(URI.create(address.endpoint() + unsigned.path() + query))
+                .setMethod(HttpMethod.valueOf(unsigned.method()))
+                .setConnectTimeout(timeoutMs);
+        S3Signature.sign(unsigned, login.get(), address.region(), Instant.now()).forEach(options::putHeader);
+        Future<HttpClientRequest> connecting = client.request(options);
+        boolean isDone = false;
+        try {
+            HttpClientRequest request = await(connecting);
+            request.exceptionHandler(reportedByTheResponse -> {});
+            Future<S3Response> response = request.response().compose(head -> whole(head, maxBytes));
+            isDone = send(request, body, response);
+            return await(response.onFailure(cut -> request.reset()));
+        } catch (IOException failed) {
+            isDone = false;
+            throw failed;
+        } finally {
+            if (!isDone) {
+                connecting.onSuccess(request -> request.connection().close());
+            }
+        }
+    }
+
+    /** Sends the request's body. Returns false if the server responded before it had the whole body. */
+    private boolean send(HttpClientRequest request, @Nullable FileChannel body, Future<S3Response> response)
+            throws IOException {
+        for (long at = 0; body != null && at < body.size(); ) {
+            ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, body.size() - at));
+            while (chunk.hasRemaining()) {
+                at += body.read(chunk, at);
+            }
+            await(Future.any(request.write(Buffer.buffer(chunk.array())), response));
+            if (response.isComplete() && at < body.size()) {
+                return false;
+            }
+        }
+        await(Future.any(request.end(), response));
+        return true;
+    }
+
+    private S3Response askForLogin(HttpMethod method, URI uri, Map<String, String> headers, String body)
+            throws IOException {
+        RequestOptions options = JvmProxy.requestTo(uri).setMethod(method).setConnectTimeout(timeoutMs);
+        headers.forEach(options::putHeader);
+        Future<HttpClientRequest> connecting = client.request(options);
+        Future<S3Response> response =
+                connecting.compose(request -> request.send(body).compose(head -> whole(head, MAX_XML_BYTES)));
+        try {
+            return deadlines.await(response.toCompletionStage(), timeoutMs, uri.getHost());
+        } catch (IOException failed) {
+            connecting.onSuccess(request -> request.connection().close());
+            throw failed;
+        }
+    }
+
+    private static Future<S3Response> whole(HttpClientResponse head, int maxBytes) {
+        Buffer body = Buffer.buffer();
+        Promise<S3Response> whole = Promise.promise();
+        head.handler(part -> {
+            if (body.length() + part.length() > maxBytes) {
+                whole.tryFail("the response has more than " + maxBytes + " bytes");
+            } else {
+                body.appendBuffer(part);
+            }
+        });
+        head.end().onComplete(end -> whole.tryComplete(new S3Response(head.statusCode(), body)), whole::tryFail);
+        return whole.future();
+    }
+
+    private <T> T await(Future<T> step) throws IOException {
+        try {
+            return deadlines.await(
+                    step.toCompletionStage(), timeoutMs, address.endpoint().toString());
+        } catch (SocketException unreachable) {
+            throw new IOException(address.endpoint() + ": " + Deadlines.reason(unreachable), unreachable);
+        }
+    }
+
+    @Override
+    public void close() {
+        deadlines.close();
+        client.close();
+    }
+
+    @Override
+    public String toString() {
+        return address.toString();
+    }
+}

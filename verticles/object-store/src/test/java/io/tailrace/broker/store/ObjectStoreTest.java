@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * What a directory and a bucket have in common, and the faults of buckets. {@code -Dtailrace.s3.endpoint=URL} runs the common tests against that
+ * server; it needs a bucket named {@code bucket}, the key {@code test} and the secret {@code test-secret}.
+ */
+final class ObjectStoreTest {
+
+    private static final long PATIENCE_MS = 60_000;
+    private static final S3Login LOGIN = new S3Login("test", "test-secret", "");
+    private static final StoreKey KEY = new StoreKey(new byte[32]);
+
+    private static Vertx vertx;
+
+    @TempDir
+    private Path dir;
+
+    @BeforeAll
+    static void start() {
+        vertx = Vertx.vertx();
+    }
+
+    @AfterAll
+    static void stop() {
+        vertx.close().await();
+    }
+
+    private ObjectStore open(String kind) {
+        String server = System.getProperty("tailrace.s3.endpoint");
+        return kind.equals("directory")
+                ? new DirectoryStore(dir.resolve("new"), PATIENCE_MS)
+                : open(server == null ? new SmallBucket(vertx).endpoint : URI.create(server), "bucket", PATIENCE_MS);
+    }
+
+    private ObjectStore open(URI endpoint, String bucket, long timeoutMs) {
+        return new StoreAddress.InBucket(
+                        endpoint, "us-east-1", bucket, "für uns/" + dir.getFileName() + "/", () -> LOGIN)
+                .open(vertx, timeoutMs, dir);
+    }
+
+    private static void write(ObjectStore store, String name, byte[] content) throws IOException {
+        try (EncryptedUpload upload = new EncryptedUpload(store, KEY, name)) {
+            upload.write(ByteBuffer.wrap(content));
+            upload.finish();
+        }
+    }
+
+    private static byte[] read(ObjectStore store, String name, long position, int length) throws IOException {
+        return new DecryptedRange(store, KEY, name, position, length).readAllBytes();
+    }
+
+    private static List<String> list(ObjectStore store, String folder) throws IOException {
+        List<String> names = new ArrayList<>();
+        store.list(folder, names::add);
+        return names;
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"directory", "bucket"})
+    void returnsAnyRangeOfAnEncryptedObject(String kind) throws IOException {
+        Random random = new Random(1);
+        try (ObjectStore store = open(kind)) {
+            for (int size : new int[] {1, 16_383, 16_384, 16_385, 4 << 20, 5_000_000}) {
+                byte[] content = new byte[size];
+                random.nextBytes(content);
+                write(store, "f/" + size, content);
+                assertThat(Arrays.equals(read(store, "f/" + size, 0, Integer.MAX_VALUE), content))
+                        .isTrue();
+                for (int i = 0; i < 5; i++) {
+                    int from = random.nextInt(size);
+                    int length = random.nextInt(Math.min(size - from, 50_000) + 1);
+                    assertThat(read(store, "f/" + size, from, length))
+                            .isEqualTo(Arrays.copyOfRange(content, from, from + length));
+                }
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"directory", "bucket"})
+    void listsAndDeletesAndShowsNothingUnfinished(String kind) throws IOException {
+        List<String> names = IntStream.range(0, Integer.getInteger("tailrace.s3.objects", 5))
+                .mapToObj(i -> "n" + i)
+                .toList();
+        try (ObjectStore store = open(kind)) {
+            assertThat(list(store, "")).isEmpty();
+            for (String name : names) {
+                write(store, "a/data/" + name, new byte[1]);
+            }
+            write(store, "b/points/p", new byte[1]);
+            try (ObjectStore.Upload abandoned = store.create("a/data/half")) {
+                abandoned.write(new byte[9], 9);
+            }
+            assertThat(list(store, "")).containsExactlyInAnyOrder("a", "b");
+            assertThat(list(store, "a/data")).containsExactlyInAnyOrderElementsOf(names);
+            store.delete("b/points/p");
+            store.delete("b/points/p");
+            assertThatThrownBy(() -> store.read("b/points/p", 0, 1)).isInstanceOf(NoSuchFileException.class);
+        }
+    }
+
+    @Test
+    void rejectsAnObjectThatWasChangedOrRenamed() throws IOException {
+        try (ObjectStore store = new DirectoryStore(dir, PATIENCE_MS)) {
+            write(store, "one", new byte[40_000]);
+            byte[] stored = Files.readAllBytes(dir.resolve("one"));
+            Files.write(dir.resolve("other"), stored);
+            assertThatThrownBy(() -> read(store, "other", 0, 1)).hasMessageContaining("damaged");
+            Random random = new Random(2);
+            for (int i = 0; i < 20; i++) {
+                byte[] changed =
+                        i % 2 == 0 ? stored.clone() : Arrays.copyOf(stored, 1 + random.nextInt(stored.length - 1));
+                changed[random.nextInt(changed.length)] ^= 1;
+                Files.write(dir.resolve("one"), changed);
+                assertThatThrownBy(() -> read(store, "one", 0, 40_000)).hasMessageContaining("damaged");
+            }
+        }
+    }
+
+    @Test
+    void retriesReadsButWritesNoNameTwice() throws IOException {
+        SmallBucket bucket = new SmallBucket(vertx);
+        try (ObjectStore store = open(bucket.endpoint, "bucket", PATIENCE_MS)) {
+            bucket.toFail.set(1);
+            assertThatThrownBy(() -> write(store, "x", new byte[1])).hasMessageContaining("503 SlowDown");
+            assertThat(bucket.puts).hasValue(1);
+            write(store, "y", new byte[] {7});
+            bucket.toFail.set(1);
+            assertThat(read(store, "y", 0, 1)).containsExactly(7);
+        }
+    }
+
+    @Test
+    void repeatsAnUploadThatWasDamagedOnItsWay() throws IOException {
+        SmallBucket bucket = new SmallBucket(vertx);
+        try (ObjectStore store = open(bucket.endpoint, "bucket", PATIENCE_MS)) {
+            bucket.toDamage.set(1);
+            write(store, "x", new byte[] {7});
+            assertThat(bucket.puts).hasValue(2);
+            assertThat(read(store, "x", 0, 1)).containsExactly(7);
+        }
+    }
+
+    @Test
+    void givesUpOnASilentServerAndLeavesNothingBehind() throws IOException {
+        SmallBucket bucket = new SmallBucket(vertx);
+        bucket.hangs = true;
+        try (ObjectStore store = open(bucket.endpoint, "bucket", 100)) {
+            assertThatThrownBy(() -> write(store, "x", new byte[1])).hasMessageContaining("100 ms");
+            Awaitility.await().atMost(Duration.ofMillis(PATIENCE_MS)).until(() -> bucket.connections.get() == 0);
+            assertThat(dir).isEmptyDirectory();
+        }
+    }
+
+    @Test
+    void doesNotTakeAMissingBucketForAMissingObject() {
+        try (ObjectStore store = open(new SmallBucket(vertx).endpoint, "other", PATIENCE_MS)) {
+            assertThatThrownBy(() -> store.read("x", 0, 1))
+                    .isNotInstanceOf(NoSuchFileException.class)
+                    .hasMessageContaining("NoSuchBucket");
+        }
+    }
+
+    /** The request and its signature are the example of a listing in S3's reference. */
+    @Test
+    void signsAsS3Does() {
+        S3Signature.Unsigned request = new S3Signature.Unsigned(
+                "GET",
+                "/",
+                Map.of("prefix", "J", "max-keys", "2"),
+                Map.of("host", "examplebucket.s3.amazonaws.com"),
+                S3Signature.EMPTY);
+        S3Login example = new S3Login("EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", "");
+        assertThat(S3Signature.sign(request, example, "us-east-1", Instant.parse("2013-05-24T00:00:00Z"))
+                        .get("authorization"))
+                .endsWith("Signature=34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7");
+    }
+
+    @Test
+    void readsTheDefaultProfileOfACredentialsFile() throws IOException {
+        Path file = Files.writeString(
+                dir.resolve("credentials"),
+                "[default]\r\naws_access_key_id = a\r\naws_secret_access_key=b=\r\naws_session_token = c\r\n[other]\r\naws_access_key_id = x\r\n");
+        assertThat(S3Login.fromFile(file)).isEqualTo(new S3Login("a", "b=", "c"));
+        assertThatThrownBy(() -> S3Login.fromEnvironment(Map.of())).hasMessageContaining("no credentials");
+    }
+}

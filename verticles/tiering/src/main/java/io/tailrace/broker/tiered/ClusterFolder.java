@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.tiered;
+
+import io.tailrace.broker.store.DamagedObjectException;
+import io.tailrace.broker.store.DecryptedRange;
+import io.tailrace.broker.store.EncryptedUpload;
+import io.tailrace.broker.store.ObjectStore;
+import io.tailrace.broker.store.ObjectVerifier;
+import io.tailrace.broker.store.StoreKey;
+import io.tailrace.cluster.metadata.RemoteSpan;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The folder in the remote store that holds all objects of this cluster. Object names are relative to this folder. The
+ * methods do blocking I/O, and are thread-safe.
+ *
+ * <p>If a secret is configured, objects are encrypted in the format of {@link EncryptedUpload}. Otherwise they are
+ * stored unencrypted, which takes less CPU.
+ */
+final class ClusterFolder {
+    private static final String MARKER = "store";
+    private static final int MAX_MARKER_BYTES = 1_024;
+    private static final int MAX_INDEX_BYTES = 4 << 20;
+    private static final int VERIFIED_BYTES_PER_REQUEST = 4 << 20;
+
+    private final ObjectStore store;
+    private final String root;
+    private final Optional<String> secret;
+    private @Nullable StoreKey key;
+
+    ClusterFolder(ObjectStore store, Uuid storeId, Optional<String> secret) {
+        this.store = store;
+        this.root = "tiered-" + storeId;
+        this.secret = secret;
+    }
+
+    private synchronized StoreKey key() {
+        StoreKey known = key;
+        if (known == null) {
+            known = StoreKey.of(secret.orElseThrow(), root);
+            key = known;
+        }
+        return known;
+    }
+
+    private String path(String name) {
+        return name.isEmpty() ? root : root + "/" + name;
+    }
+
+    private String marker() {
+        return "version 1, key " + (secret.isPresent() ? key().fingerprint() : "none");
+    }
+
+    /** Creates the folder by writing a marker object, and verifies that the marker can be read back. */
+    void create() throws IOException {
+        byte[] content = (marker() + "\n").getBytes(StandardCharsets.UTF_8);
+        try (ObjectStore.Upload upload = store.create(path(MARKER))) {
+            upload.write(content, content.length);
+            upload.finish();
+            check();
+        } catch (IOException failed) {
+            try {
+                remove();
+            } catch (IOException alsoFailed) {
+                failed.addSuppressed(alsoFailed);
+            }
+            throw failed;
+        }
+    }
+
+    /** Removes the folder, which must contain nothing but the marker object. */
+    void remove() throws IOException {
+        delete(MARKER);
+        delete("");
+    }
+
+    /**
+     * Verifies, by reading the folder's marker object, that this node is configured with the store and the secret with
+     * which the folder was created.
+     */
+    void check() throws IOException {
+        String found;
+        try {
+            found = new String(store.read(path(MARKER), 0, MAX_MARKER_BYTES), StandardCharsets.UTF_8).strip();
+        } catch (NoSuchFileException missing) {
+            throw new IOException(
+                    store + " has no " + path(MARKER) + ". remote.storage.to must be the same place on all nodes, and"
+                            + " a directory must be mounted",
+                    missing);
+        }
+        if (!found.equals(marker())) {
+            throw new IOException("remote.storage.secret is not the one with which the cluster began: " + path(MARKER)
+                    + " should be \"" + marker() + "\" for this node, unless it is damaged");
+        }
+        store.requireFolder(root);
+    }
+
+    ObjectStore.Upload upload(String name) throws IOException {
+        return secret.isPresent() ? new EncryptedUpload(store, key(), path(name)) : store.create(path(name));
+    }
+
+    /** Downloads an uploaded object, and throws if it is damaged. */
+    void verify(String name, ObjectIndex index, RemoteSpan.ObjectRef object) throws IOException {
+        if (secret.isPresent()) {
+            new ObjectVerifier(store, key(), unlimited -> {})
+                    .verify(path(name), content -> content, (long) object.recordBytes() + object.indexBytes());
+            return;
+        }
+        List<ObjectIndex.Block> blocks = index.blocks();
+        for (int from = 0, to = 1; from < blocks.size(); from = to++) {
+            int position = blocks.get(from).position();
+            while (to < blocks.size() && blocks.get(to).endPosition() - position <= VERIFIED_BYTES_PER_REQUEST) {
+                to++;
+            }
+            read(name, blocks.subList(from, to));
+        }
+        index(name, object.recordBytes(), object.indexBytes());
+    }
+
+    /** Downloads adjacent blocks of an object in one request, verifies their checksums, and returns their bytes. */
+    byte[] read(String name, List<ObjectIndex.Block> blocks) throws IOException {
+        int position = blocks.getFirst().position();
+        int length = blocks.getLast().endPosition() - position;
+        byte[] bytes = read(name, position, length);
+        if (bytes.length < length) {
+            throw DamagedObjectException.incomplete(path(name));
+        }
+        for (ObjectIndex.Block block : blocks) {
+            if (ObjectIndex.crc(bytes, block.position() - position, block.bytes()) != block.crc()) {
+                throw new DamagedObjectException(
+                        "the object " + path(name) + " is damaged after byte " + block.position());
+            }
+        }
+        return bytes;
+    }
+
+    /**
+     * Reads a range of an object. The result is shorter than {@code length} if the object ends before the range does.
+     */
+    private byte[] read(String name, int position, int length) throws IOException {
+        if (secret.isPresent()) {
+            try (InputStream in = new DecryptedRange(store, key(), path(name), position, length)) {
+                byte[] bytes = new byte[length];
+                int count = in.readNBytes(bytes, 0, length);
+                return count == length ? bytes : Arrays.copyOf(bytes, count);
+            }
+        }
+        try {
+            return store.read(path(name), position, length);
+        } catch (NoSuchFileException missing) {
+            throw new DamagedObjectException("the object " + path(name) + " is missing", missing);
+        }
+    }
+
+    /** Reads the index of the last object in the span. */
+    ObjectIndex index(LogFolder log, RemoteSpan span) throws IOException {
+        return index(
+                log.resolve(LogFolder.leaf(span)),
+                span.object().recordBytes(),
+                span.object().indexBytes());
+    }
+
+    private ObjectIndex index(String name, int position, int length) throws IOException {
+        return ObjectIndex.decode(read(name, position, length), path(name));
+    }
+
+    /**
+     * Reads the index of an object that was found by listing the folder, and rebuilds from it the span of the given
+     * level that ends with that object.
+     */
+    RemoteSpan span(LogFolder log, LogFolder.Leaf leaf, int level) throws IOException {
+        String name = log.resolve(leaf.name());
+        byte[] encoded = read(name, leaf.recordBytes(), MAX_INDEX_BYTES);
+        return ObjectIndex.decode(encoded, path(name))
+                .span(
+                        new RemoteSpan.ObjectRef(leaf.leaderEpoch(), leaf.nonce(), leaf.recordBytes(), encoded.length),
+                        level);
+    }
+
+    /**
+     * Splits a merged span into the spans that it was merged from. They are listed in the index of its last object. If
+     * that object is missing or damaged, they are rebuilt from a listing of the folder.
+     */
+    List<RemoteSpan> members(LogFolder log, RemoteSpan group) throws IOException {
+        try {
+            return index(log, group).members(group);
+        } catch (DamagedObjectException lost) {
+            return new MergedSpanRecovery(this, log, group).findMembers().orElseThrow(() -> lost);
+        }
+    }
+
+    void list(String folder, Consumer<String> leaves) throws IOException {
+        store.list(path(folder), leaves);
+    }
+
+    /** Deletes an object, or an empty folder. */
+    void delete(String name) throws IOException {
+        store.delete(path(name));
+    }
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.tiered;
+
+import io.tailrace.broker.store.Deadlines;
+import io.tailrace.broker.time.SteadyClock;
+import io.tailrace.log.disk.StorageException;
+import io.tailrace.protocol.TieringReport.Totals;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The counters and problems of tiered storage on one node. Thread-safe. */
+public final class TieringStatus {
+    private static final Logger LOG = LoggerFactory.getLogger(TieringStatus.class);
+    private static final long WARNING_INTERVAL_MS = 60_000;
+
+    /**
+     * How long a failure is reported as a problem. It exceeds the time between two attempts on a hanging store, so the
+     * report does not flap.
+     */
+    private static final long PROBLEM_EXPIRY_MS = 120_000;
+
+    private static final int MAX_FAILURES = 1_000;
+
+    /** The kinds of access to the remote store. Failures are counted and reported separately for each. */
+    public enum Operation {
+        CHECK("cannot use the remote store"),
+        UPLOAD("cannot upload to the remote store"),
+        DOWNLOAD("cannot read from the remote store"),
+        DELETE("cannot delete from the remote store");
+
+        private final String problem;
+
+        Operation(String problem) {
+            this.problem = problem;
+        }
+    }
+
+    private record Failure(long atMs, String cause) {}
+
+    private final AtomicLong uploadedBytes = new AtomicLong();
+    private final AtomicLong downloadedBytes = new AtomicLong();
+    private final Map<Operation, Long> errors = new EnumMap<>(Operation.class);
+    private final Map<Operation, Long> warnedMs = new EnumMap<>(Operation.class);
+
+    /**
+     * For each operation, the latest failure of each partition (or of the store as a whole), oldest first. A success
+     * removes the entry.
+     */
+    private final Map<Operation, SequencedMap<Object, Failure>> failures = new EnumMap<>(Operation.class);
+
+    private volatile Map<String, Totals> topics = Map.of();
+
+    /** Returns the remote bytes, upload lag and missing objects of all partitions that this node leads. */
+    public Totals totals() {
+        return topics.values().stream().reduce(Totals.NONE, Totals::plus);
+    }
+
+    public Map<String, Totals> topics() {
+        return topics;
+    }
+
+    public long uploadedBytes() {
+        return uploadedBytes.get();
+    }
+
+    public long downloadedBytes() {
+        return downloadedBytes.get();
+    }
+
+    public synchronized long errors(Operation operation) {
+        return errors.getOrDefault(operation, 0L);
+    }
+
+    /**
+     * Returns a message for each current problem.
+     *
+     * @param withCauses whether to include the causes. Pass false for unauthenticated callers, because a cause reveals
+     *     the names of the store and its objects
+     */
+    public synchronized List<String> problems(boolean withCauses) {
+        List<String> problems = new ArrayList<>();
+        long nowMs = SteadyClock.nowMs();
+        failures.forEach((operation, bySubject) -> {
+            Map.Entry<Object, Failure> last = bySubject.lastEntry();
+            if (last != null && nowMs - last.getValue().atMs < PROBLEM_EXPIRY_MS) {
+                problems.add(operation.problem + " (last failure " + (nowMs - last.getValue().atMs) / 1_000 + " s ago)"
+                        + (withCauses ? ": " + last.getKey() + ": " + last.getValue().cause : ""));
+            }
+        });
+        long missing = totals().missingObjects();
+        if (missing > 0) {
+            problems.add("objects are missing from the remote store: " + missing);
+        }
+        return problems;
+    }
+
+    void update(Map<String, Totals> byTopic) {
+        topics = byTopic;
+    }
+
+    synchronized void succeeded(Operation operation, Object subject) {
+        SequencedMap<Object, Failure> bySubject = failures.get(operation);
+        if (bySubject != null) {
+            bySubject.remove(subject);
+        }
+    }
+
+    void uploaded(long bytes) {
+        uploadedBytes.addAndGet(bytes);
+    }
+
+    void downloaded(long bytes) {
+        downloadedBytes.addAndGet(bytes);
+    }
+
+    /**
+     * Records a failure. Logs at most one warning per minute for each operation, but every unexpected runtime
+     * exception.
+     */
+    synchronized void failed(Operation operation, Object subject, Throwable cause) {
+        errors.merge(operation, 1L, Long::sum);
+        long nowMs = SteadyClock.nowMs();
+        SequencedMap<Object, Failure> bySubject = failures.computeIfAbsent(operation, first -> new LinkedHashMap<>());
+        bySubject.putLast(subject, new Failure(nowMs, Deadlines.reason(cause)));
+        if (bySubject.size() > MAX_FAILURES) {
+            bySubject.pollFirstEntry();
+        }
+        Long lastMs = warnedMs.get(operation);
+        if (cause instanceof RuntimeException && !(cause instanceof StorageException)) {
+            LOG.error("{}: {}", subject, operation.problem, cause);
+        } else if (lastMs == null || nowMs - lastMs >= WARNING_INTERVAL_MS) {
+            warnedMs.put(operation, nowMs);
+            LOG.warn("{}: {}: {}", subject, operation.problem, Deadlines.reason(cause));
+        }
+    }
+}

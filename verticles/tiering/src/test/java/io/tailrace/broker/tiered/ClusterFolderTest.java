@@ -1,0 +1,288 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.tiered;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.broker.store.DamagedObjectException;
+import io.tailrace.broker.store.DirectoryStore;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ImageBuilder;
+import io.tailrace.cluster.metadata.MetadataRecord;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.RemoteChange;
+import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.metadata.RemoteSpan;
+import io.tailrace.log.LogRead;
+import io.tailrace.log.LogSlice;
+import io.tailrace.log.disk.Disk;
+import io.tailrace.log.disk.RealDisk;
+import io.tailrace.log.disk.SharedFile;
+import io.tailrace.log.disk.StorageException;
+import io.tailrace.log.txn.AbortedTransaction;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Objects in a real directory: how they are written, read and swept. */
+class ClusterFolderTest {
+    private static final Uuid STORE_ID = new Uuid(1, 2);
+    private static final PartitionKey KEY = new PartitionKey(new Uuid(3, 4), "t", 0);
+    private static final int LEADER_EPOCH = 5;
+    private static final Optional<String> SECRET = Optional.of("the secret of the tests");
+
+    /** An object of format 1 with the offsets 0 and 1, and an aborted transaction. */
+    private static final String PLAIN_SAMPLE =
+            "AAAAAAAAAAAAAABNAAAABAIerijRAAAAAAABAAAAAAAAAGQAAAAAAAAAZf//////////////////AAAA"
+                    + "AhoAAAABDnByaXZhdGUAGgACAgEOcHJpdmF0ZQABAAAAAAAAAAAAAAAAAAAAZQAAAAEAAABZM5hnjQAA"
+                    + "AAAAAAACAAAAAAAAAGUAAAABAAAAAAAAAAcAAAAAAAAAAAAAAAAAAAAJANkAZ9U=";
+
+    private static final String ENCRYPTED_SAMPLE =
+            "wmb/UNpkGMeDgKBA8vN1M8nkR66u0uxiZkljZ673EANGN33U0uObDz/TIMlUbYRvP73J0MD9V5p8W2vl"
+                    + "HKk0TjaqJbrULbg9VRLxtEHp6iph//ayh1WTM6ERYoCCCpe9LLcg69G1UBZTrU2ZI8lU1G4+vlQ32G/0"
+                    + "vpiVSHbKL40M9TK1YuMdS6/8SKNjXVRIGKpvLPTKaY0xPTpd+VJmWBR763bpe/hPsMeDtYBPVyxAKYKL" + "qSEx";
+
+    @TempDir
+    private Path dir;
+
+    private int pauses;
+    private DirectoryStore store;
+    private ClusterFolder folder;
+    private RemoteLog log = RemoteLog.empty(2, 0);
+    private final LogFolder logFolder = LogFolder.of(KEY, log);
+    private final List<AbortedTransaction> aborted = List.of(new AbortedTransaction(7, 0, 9, 0));
+
+    @BeforeEach
+    void open() throws IOException {
+        store = new DirectoryStore(dir, 60_000);
+        folder = new ClusterFolder(store, STORE_ID, Optional.empty());
+        folder.create();
+    }
+
+    @AfterEach
+    void close() {
+        store.close();
+    }
+
+    @Test
+    void rejectsAnotherStoreAndAnotherSecret() throws IOException {
+        folder.check();
+        assertThatThrownBy(new ClusterFolder(store, new Uuid(1, 3), Optional.empty())::check)
+                .hasMessageContaining("the same place on all nodes");
+        assertThatThrownBy(new ClusterFolder(store, STORE_ID, SECRET)::check)
+                .hasMessageContaining("remote.storage.secret");
+    }
+
+    /** Aiven's issue 590 and KAFKA-16780: one object has the records, their index and their aborted transactions. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void writesAndReadsTheFirstFormat(boolean isEncrypted) throws IOException {
+        folder = isEncrypted ? new ClusterFolder(store, STORE_ID, SECRET) : folder;
+        RemoteSpan span = upload(LEADER_EPOCH, 1).object();
+
+        assertThat(files()).containsExactly("00000000000000000002-5-0000000000000001-89");
+        byte[] stored = Files.readAllBytes(path(span));
+        assertThat(Base64.getEncoder().encodeToString(stored)).isEqualTo(isEncrypted ? ENCRYPTED_SAMPLE : PLAIN_SAMPLE);
+        assertThat(new String(stored, StandardCharsets.ISO_8859_1).contains("private"))
+                .isNotEqualTo(isEncrypted);
+        assertThat(folder.index(logFolder, span).aborted()).isEqualTo(aborted);
+        assertThat(ByteBuffer.wrap(read(span))).isEqualTo(batch());
+        assertThat(pauses).as("chances to yield to syncs").isOne();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void findsEachChangedByteAndEachTruncation(boolean isEncrypted) throws IOException {
+        folder = isEncrypted ? new ClusterFolder(store, STORE_ID, SECRET) : folder;
+        RemoteSpan span = upload(LEADER_EPOCH, 1).object();
+        ObjectIndex index = folder.index(logFolder, span);
+        byte[] stored = Files.readAllBytes(path(span));
+
+        for (int position = 0; position < stored.length; position++) {
+            byte[] changed = stored.clone();
+            changed[position] ^= 1;
+            for (byte[] damaged : List.of(changed, Arrays.copyOf(stored, position))) {
+                Files.delete(path(span)); // ext4 syncs a file that is overwritten
+                Files.write(path(span), damaged);
+                assertThatThrownBy(() -> read(span)).isInstanceOf(DamagedObjectException.class);
+                assertThatThrownBy(() -> folder.verify(logFolder.resolve(LogFolder.leaf(span)), index, span.object()))
+                        .isInstanceOf(DamagedObjectException.class);
+            }
+        }
+    }
+
+    @Test
+    void aLostObjectHidesNoOtherMemberOfItsGroups() throws IOException {
+        for (int i = 0; i < 1 + 256; i++) {
+            RemoteChange.Add add = upload(LEADER_EPOCH, -i);
+            log = log.append(add.object(), add.lastEpoch());
+        }
+        RemoteSpan group = log.spans().getLast();
+        List<RemoteSpan> members = folder.members(logFolder, group);
+        List<RemoteSpan> objects = folder.members(logFolder, members.getLast());
+
+        Files.delete(path(group));
+
+        assertThat(group.level()).isEqualTo(2);
+        assertThat(folder.members(logFolder, group)).isEqualTo(members);
+        assertThat(folder.members(logFolder, members.getLast())).isEqualTo(objects);
+        Files.delete(path(objects.getFirst()));
+        assertThatThrownBy(() -> folder.members(logFolder, group)).hasMessageContaining("is missing");
+    }
+
+    private byte[] read(RemoteSpan span) throws IOException {
+        return folder.read(
+                logFolder.resolve(LogFolder.leaf(span)),
+                folder.index(logFolder, span).blocks());
+    }
+
+    @Test
+    void uploadsNoCorruptBatch() throws IOException {
+        for (int position : List.of(7, 8, 11, 16, 30, batch().remaining() - 1)) {
+            ByteBuffer corrupt = batch();
+            corrupt.put(position, (byte) (corrupt.get(position) ^ 0x40));
+            assertThatThrownBy(() -> upload(corrupt, LEADER_EPOCH, 1))
+                    .as("byte %d", position)
+                    .isInstanceOf(StorageException.class);
+        }
+        assertThat(files()).isEmpty();
+    }
+
+    @Test
+    void aSweepDeletesExactlyWhatNoImageCanList() throws IOException {
+        List<String> listed = new ArrayList<>();
+        for (int i = 0; i < 40; i++) {
+            if (i % 7 == 0) {
+                upload(LEADER_EPOCH - i % 2, 99); // an orphan, in a group or not
+            }
+            RemoteChange.Add add = upload(LEADER_EPOCH, i);
+            log = log.append(add.object(), add.lastEpoch());
+            listed.add(LogFolder.leaf(add.object()));
+        }
+        upload(LEADER_EPOCH - 1, 99);
+        listed.add(LogFolder.leaf(upload(LEADER_EPOCH, 99).object())); // the leader may still add it
+        Files.createFile(logDirectory().resolve(listed.get(20) + ".tmp"));
+        listed.add(Files.createFile(logDirectory().resolve("notes.txt"))
+                .getFileName()
+                .toString());
+        log = log.trim(11);
+
+        assertThat(new Sweep(folder, image(true)).log(KEY)).isZero();
+        assertThat(files()).isEqualTo(listed.subList(5, listed.size()));
+
+        Files.delete(logDirectory().resolve(listed.get(21)));
+        Files.delete(logDirectory().resolve(listed.get(39)));
+        assertThat(new Sweep(folder, image(true)).log(KEY))
+                .as("missing objects")
+                .isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anOrphanDoesNotHideAMissingObjectOfTheSameGroup(boolean hasOtherSize) throws IOException {
+        List<String> listed = new ArrayList<>();
+        for (int i = 0; i < 1 + 16; i++) {
+            RemoteChange.Add add = upload(LEADER_EPOCH, i);
+            log = log.append(add.object(), add.lastEpoch());
+            listed.add(LogFolder.leaf(add.object()));
+        }
+        String orphan =
+                hasOtherSize ? LogFolder.leaf(7, LEADER_EPOCH, 99, 50) : LogFolder.leaf(8, LEADER_EPOCH, 99, 89);
+        Files.createFile(logDirectory().resolve(orphan));
+        Files.delete(logDirectory().resolve(listed.remove(9)));
+
+        assertThat(log.spans().getLast().isGroup()).isTrue();
+        assertThat(new Sweep(folder, image(true)).log(KEY))
+                .as("missing objects")
+                .isOne();
+        assertThat(files()).isEqualTo(listed);
+    }
+
+    /** Redpanda's issue 15171: an interrupted deletion is completed. */
+    @Test
+    void aLogIsDeletedOnlyByAnImageThatHasSeenItsEnd() throws IOException {
+        upload(LEADER_EPOCH, 1);
+        assertThat(new Sweep(folder, ClusterImage.empty("")).endedLogs()).isZero();
+        assertThat(new Sweep(folder, image(true)).endedLogs()).isZero();
+        assertThat(files()).hasSize(1);
+
+        assertThat(new Sweep(folder, image(false)).endedLogs()).isOne();
+        assertThat(logDirectory()).doesNotExist();
+        folder.check();
+    }
+
+    private ClusterImage image(boolean hasTopic) {
+        List<Integer> one = List.of(1);
+        PartitionImage partition =
+                new PartitionImage(0, one, one, List.of(), List.of(), List.of(), List.of(), 1, LEADER_EPOCH, 0);
+        ClusterImage image = ImageBuilder.apply(
+                ClusterImage.empty(""),
+                List.of(
+                        new MetadataRecord.TopicCreated("t", KEY.topicId(), List.of(partition), Map.of()),
+                        new MetadataRecord.RemoteLogChanged(KEY.topicId(), 0, log)));
+        return hasTopic ? image : ImageBuilder.apply(image, List.of(new MetadataRecord.TopicDeleted(KEY.topicId())));
+    }
+
+    private ByteBuffer batch() {
+        byte[] value = "private".getBytes(StandardCharsets.UTF_8);
+        return MemoryRecords.withRecords(
+                        log.endOffset(),
+                        Compression.NONE,
+                        4,
+                        new SimpleRecord(100, value),
+                        new SimpleRecord(101, value))
+                .buffer();
+    }
+
+    private RemoteChange.Add upload(int leaderEpoch, long nonce) throws IOException {
+        return upload(batch(), leaderEpoch, nonce);
+    }
+
+    private RemoteChange.Add upload(ByteBuffer batch, int leaderEpoch, long nonce) throws IOException {
+        int bytes = batch.remaining();
+        SharedFile segment = new SharedFile(new RealDisk().open(dir.resolve("segment"), Disk.OpenMode.TRUNCATE));
+        try {
+            segment.file().write(batch, 0);
+            LogRead.Records records = new LogRead.Records(
+                    List.of(new LogSlice.OfFile(segment, 0, bytes)), bytes, log.endOffset(), log.endOffset() + 2);
+            return new ObjectWriter(folder, logFolder, log, leaderEpoch, nanos -> pauses++)
+                    .write(records, aborted, nonce, 0);
+        } finally {
+            segment.release();
+        }
+    }
+
+    private Path logDirectory() {
+        return dir.resolve("tiered-AAAAAAAAAAEAAAAAAAAAAg/AAAAAAAAAAMAAAAAAAAABA.0.2");
+    }
+
+    private Path path(RemoteSpan span) {
+        return logDirectory().resolve(LogFolder.leaf(span));
+    }
+
+    private List<String> files() throws IOException {
+        try (Stream<Path> files = Files.list(logDirectory())) {
+            return files.map(file -> file.getFileName().toString()).sorted().toList();
+        }
+    }
+}

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.admin;
+
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.kafka.KafkaApis;
+import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.log.RecordTimes;
+import io.tailrace.gateway.presence.Audience;
+import io.vertx.core.Future;
+import io.vertx.core.WorkerExecutor;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.kafka.common.config.ConfigResource;
+
+/** The table of all admin routes, which are below {@link #PREFIX}. Belongs to one event loop. */
+public final class AdminRoutes {
+
+    public static final String PREFIX = "/v1/admin/";
+
+    /**
+     * The timeout of an admin request. It is longer than the slowest operation, such as resetting the offsets of a
+     * large group.
+     */
+    private static final long TIMEOUT_MS = 60_000;
+
+    private final List<AdminRoute> table = new ArrayList<>();
+    private final LagSampler sampler;
+
+    /** The services that the routes need from the node. */
+    public record Dependencies(
+            int nodeId,
+            KafkaApis apis,
+            MetadataView metadata,
+            LogShards logs,
+            Traffic traffic,
+            LagHistory lagHistory,
+            NodeHistory nodeHistory,
+            Visitor node,
+            WorkerExecutor workers,
+            Audience audience) {}
+
+    public AdminRoutes(Dependencies deps) {
+        KafkaApis apis = deps.apis();
+        PartitionStats stats = new PartitionStats(deps.logs(), deps.metadata(), deps.nodeHistory());
+        ClusterPages cluster =
+                new ClusterPages(deps.nodeId(), deps.metadata(), stats, deps.nodeHistory(), deps.traffic());
+        TopicPages topics = new TopicPages(deps.metadata(), stats, new Retention(apis));
+        TopicOperations topicOperations = new TopicOperations(apis, topics);
+        ConfigPages topicConfigs = new ConfigPages(apis, ConfigResource.Type.TOPIC);
+        ConfigPages nodeConfigs = new ConfigPages(apis, ConfigResource.Type.BROKER);
+        ConfigPages groupConfigs = new ConfigPages(apis, ConfigResource.Type.GROUP);
+        GroupOffsets offsets = new GroupOffsets(apis, stats);
+        GroupLag lag = new GroupLag(deps.metadata(), new RecordTimes(deps.logs(), deps.workers()));
+        SharePages shares = new SharePages(deps.metadata(), apis, deps.logs(), new LagReport(deps.lagHistory()));
+        GroupPages groups = new GroupPages(deps.metadata(), apis, offsets, lag, deps.lagHistory(), shares);
+        GroupOperations groupOperations = new GroupOperations(apis, topics, offsets, new ResetTargets(apis), shares);
+        TopicConsumers consumers = new TopicConsumers(apis, topics, groups, offsets, lag);
+        PartitionMoves moves = new PartitionMoves(apis);
+        NodeRemoval removal = new NodeRemoval(deps.nodeId(), apis, deps.metadata());
+        AccessRules rules = new AccessRules(apis);
+        ScramUsers users = new ScramUsers(apis, deps.workers());
+        ClientQuotas quotas = new ClientQuotas(apis);
+        sampler = new LagSampler(deps.node(), apis, stats, offsets, shares, lag, deps.lagHistory());
+
+        add("GET", "cluster", cluster::cluster);
+        add("GET", "traffic", cluster::traffic);
+        add("GET", "pages", new AudiencePage(deps.audience(), deps.metadata())::describe);
+        add("GET", "backup", new BackupPage(deps.nodeId(), apis)::status);
+        add("GET", "tiering", new TieringPage(deps.nodeId(), deps.metadata(), apis)::status);
+        add("GET", "visitor", UserPermissions::visitor);
+        add("GET", "brokers/{id}/configs", nodeConfigs::describe);
+        add("PATCH", "brokers/{id}/configs", nodeConfigs::alter);
+        add("GET", "mirror", new MirrorPage(apis)::describe);
+        add("GET", "scale", removal::progress);
+        addPatient("scale", removal::scale);
+        addPatient("drain", removal::drainThis);
+        addPatient("brokers/{id}/drain", removal::drain);
+        add("GET", "topics", topics::list);
+        add("POST", "topics", topicOperations::create);
+        add("GET", "topics/{topic}", topics::describe);
+        add("DELETE", "topics/{topic}", topicOperations::delete);
+        add("POST", "topics/{topic}/partitions", topicOperations::addPartitions);
+        add("DELETE", "topics/{topic}/records", topicOperations::deleteRecords);
+        add("GET", "topics/{topic}/groups", consumers::list);
+        add("POST", "topics/{topic}/reassignments", moves::alter);
+        add("GET", "topics/{topic}/configs", topicConfigs::describe);
+        add("PATCH", "topics/{topic}/configs", topicConfigs::alter);
+        add("GET", "groups", groups::list);
+        add("GET", "groups/{group}", groups::describe);
+        add("DELETE", "groups/{group}", groupOperations::delete);
+        add("GET", "groups/{group}/configs", groupConfigs::describe);
+        add("PATCH", "groups/{group}/configs", groupConfigs::alter);
+        add("POST", "groups/{group}/offsets", groupOperations::reset);
+        add("DELETE", "groups/{group}/offsets", groupOperations::deleteOffsets);
+        add("GET", "acls", rules::list);
+        add("POST", "acls", rules::create);
+        add("DELETE", "acls", rules::delete);
+        add("GET", "users", users::list);
+        add("POST", "users", users::set);
+        add("DELETE", "users/{user}", users::delete);
+        add("GET", "quotas", quotas::list);
+        add("PATCH", "quotas", quotas::alter);
+    }
+
+    /** Returns the sampler that measures the lag of groups. */
+    public LagSampler sampler() {
+        return sampler;
+    }
+
+    private void add(String method, String path, Function<AdminCall, Future<JsonObject>> answer) {
+        table.add(new AdminRoute(method, PREFIX + path, TIMEOUT_MS, answer));
+    }
+
+    /**
+     * Adds a POST route with a very long timeout, for requests that respond only when replicas have finished moving.
+     */
+    private void addPatient(String path, Function<AdminCall, Future<JsonObject>> answer) {
+        table.add(new AdminRoute(
+                "POST", PREFIX + path, TimeUnit.SECONDS.toMillis(NodeRemoval.MAX_SECONDS) + TIMEOUT_MS, answer));
+    }
+
+    /** Returns all routes. */
+    public List<AdminRoute> table() {
+        return List.copyOf(table);
+    }
+}

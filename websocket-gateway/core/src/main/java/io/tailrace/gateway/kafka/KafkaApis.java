@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.kafka;
+
+import io.tailrace.gateway.access.Visitor;
+import io.vertx.core.Future;
+import org.apache.kafka.common.protocol.ApiMessage;
+
+/** Lets the gateway call the same Kafka API handlers that serve Kafka clients. The broker implements it. */
+@FunctionalInterface
+public interface KafkaApis {
+
+    /**
+     * Sends a request with a client's permissions. Completes on the caller's context, and fails if there is no response.
+     *
+     * @param version the API version
+     */
+    Future<ApiMessage> ask(Visitor visitor, short version, ApiMessage request);
+
+    /** Like {@link #ask(Visitor, short, ApiMessage)}, but sends the request to the given node. */
+    default Future<ApiMessage> askNode(int node, Visitor visitor, short version, ApiMessage request) {
+        return ask(visitor, version, request);
+    }
+
+    /** Like {@link #ask(Visitor, short, ApiMessage)}, with a typed response. */
+    default <R extends ApiMessage> Future<R> ask(Visitor visitor, int version, ApiMessage request, Class<R> response) {
+        return ask(visitor, (short) version, request).map(response::cast);
+    }
+}

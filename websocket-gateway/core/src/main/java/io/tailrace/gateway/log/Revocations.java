@@ -1,0 +1,261 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.log;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.bus.ReadGate;
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.access.Token;
+import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.kafka.KafkaApis;
+import io.tailrace.gateway.session.NewRecord;
+import io.tailrace.gateway.session.Position;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.internal.VertxInternal;
+import io.vertx.core.json.JsonObject;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The revoked users of the cluster. A revocation is a record in {@link Token#REVOCATIONS_TOPIC}, which is created by
+ * the first revocation. Each node follows that topic, so revocations reach all nodes at once and survive restarts. Any
+ * thread may call the public methods.
+ */
+public final class Revocations {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Revocations.class);
+
+    /** How long a revocation is kept, which is longer than any token issued before it can live. */
+    private static final long RETENTION_MS = TimeUnit.SECONDS.toMillis(Token.MAX_SECONDS) + TimeUnit.HOURS.toMillis(1);
+
+    /**
+     * The maximum number of revoked users. Further revocations are rejected, because dropping an old one would make its
+     * tokens valid again.
+     */
+    private static final long MAX_USERS = Math.clamp(Runtime.getRuntime().maxMemory() / 4096, 10_000, 1_000_000);
+
+    private static final long PURGE_MS = 60_000;
+    private static final long READ_WAIT_MS = 30_000;
+    private static final int READ_BYTES = 1 << 18;
+    private static final long RETRY_MS = 250;
+    private static final int WRITE_ATTEMPTS = 40;
+    private static final short CREATE_TOPICS_VERSION = 7;
+    private static final int MAX_REPLICAS = 3;
+
+    private record User(String maker, String name) {}
+
+    private final VertxInternal vertx;
+    private final ContextInternal context;
+    private final LogShards logs;
+    private final MetadataView metadata;
+    private final Function<ApiMessage, Future<ApiMessage>> admin;
+    private final Map<User, Long> revokedAtMs = new ConcurrentHashMap<>();
+    private final Set<Runnable> listeners = new CopyOnWriteArraySet<>();
+    private final AtomicBoolean isFollowing = new AtomicBoolean();
+    private volatile boolean isLoaded;
+    private volatile boolean closed;
+    private long purgedMs;
+
+    /** @param node the identity that creates the topic */
+    public Revocations(Vertx vertx, LogShards logs, MetadataView metadata, KafkaApis apis, Visitor node) {
+        this.vertx = (VertxInternal) vertx;
+        this.context = this.vertx.createEventLoopContext();
+        this.logs = logs;
+        this.metadata = metadata;
+        this.admin = request -> apis.ask(node, CREATE_TOPICS_VERSION, request);
+        this.isLoaded = topic() == null;
+        metadata.onChange(image -> follow());
+        follow();
+    }
+
+    /**
+     * Returns true once this node has read all revocations that were written before it started. It must not accept
+     * tokens until then.
+     */
+    public boolean isLoaded() {
+        return isLoaded;
+    }
+
+    public boolean isRevoked(Token token) {
+        return token.issuedMs() <= revokedAtMs.getOrDefault(new User(token.maker(), token.holder()), -1L);
+    }
+
+    public boolean isFull() {
+        return revokedAtMs.size() >= MAX_USERS;
+    }
+
+    /** @param listener runs on any thread after new revocations */
+    public void onChange(Runnable listener) {
+        listeners.add(listener);
+    }
+
+    public void close() {
+        closed = true;
+    }
+
+    /**
+     * Revokes all tokens that {@code maker} has issued so far for the end user {@code name}. Completes on the caller's
+     * context when that is durable.
+     */
+    public Future<Void> revoke(String maker, String name) {
+        long nowMs = System.currentTimeMillis();
+        byte[] value = JsonObject.of("issuer", maker, "name", name, "at", nowMs)
+                .toBuffer()
+                .getBytes();
+        return write(new NewRecord(0, null, value, List.of()), WRITE_ATTEMPTS).onSuccess(durable -> {
+            revokedAtMs.merge(new User(maker, name), nowMs, Math::max);
+            listeners.forEach(Runnable::run);
+        });
+    }
+
+    private Future<Void> write(NewRecord record, int attempts) {
+        TopicImage topic = topic();
+        Future<String> failure = topic == null
+                ? create()
+                : new Publisher(logs)
+                        .write(topic, List.of(record))
+                        .map(results -> results.getFirst().error() == null
+                                ? ""
+                                : results.getFirst().text());
+        return failure.compose(reason -> {
+            if (reason.isEmpty()) {
+                return Future.succeededFuture();
+            }
+            return attempts > 1 && !closed
+                    ? vertx.timer(RETRY_MS).compose(due -> write(record, attempts - 1))
+                    : Future.failedFuture(reason);
+        });
+    }
+
+    /**
+     * Tries to create the revocations topic. The result is always a failure message, so that the caller retries its
+     * write; it is reported if the retries run out.
+     */
+    private Future<String> create() {
+        long nodes = metadata.image().brokers().values().stream()
+                .filter(it -> !it.fenced())
+                .count();
+        CreateTopicsRequestData.CreatableTopic topic = new CreateTopicsRequestData.CreatableTopic()
+                .setName(Token.REVOCATIONS_TOPIC)
+                .setNumPartitions(1)
+                .setReplicationFactor((short) Math.clamp(nodes, 1, MAX_REPLICAS));
+        Map.of(
+                        "cleanup.policy",
+                        "delete",
+                        "retention.bytes",
+                        "-1",
+                        "retention.ms",
+                        "" + RETENTION_MS,
+                        "segment.ms",
+                        "" + RETENTION_MS)
+                .forEach((key, value) -> topic.configs()
+                        .add(new CreateTopicsRequestData.CreatableTopicConfig()
+                                .setName(key)
+                                .setValue(value)));
+        CreateTopicsRequestData request = new CreateTopicsRequestData().setTimeoutMs((int) READ_WAIT_MS);
+        request.topics().add(topic);
+        return admin.apply(request)
+                .map(response -> "cannot create " + Token.REVOCATIONS_TOPIC + ": "
+                        + ((CreateTopicsResponseData) response)
+                                .topics()
+                                .iterator()
+                                .next()
+                                .errorMessage());
+    }
+
+    private @Nullable TopicImage topic() {
+        return metadata.image().topics().get(Token.REVOCATIONS_TOPIC);
+    }
+
+    private void follow() {
+        TopicImage topic = topic();
+        if (topic != null && !closed && isFollowing.compareAndSet(false, true)) {
+            context.runOnContext(here -> read(PartitionKey.of(topic, 0), Position.at(0)));
+        }
+    }
+
+    private void read(PartitionKey partition, Position at) {
+        if (closed || partition.in(metadata.image()).isEmpty()) {
+            if (topic() == null) {
+                isLoaded = true;
+            }
+            isFollowing.set(false);
+            follow(); // start following again if the topic has been recreated meanwhile
+            return;
+        }
+        long deadlineMs = isLoaded ? System.currentTimeMillis() + READ_WAIT_MS : 0;
+        LogReads.ask(logs, partition, at, new ReadGate(1), deadlineMs, READ_BYTES)
+                .compose(result -> context.executeBlocking(() -> apply(result, at), false))
+                .onSuccess(next -> read(partition, next))
+                .onFailure(failure -> {
+                    LOG.debug("cannot read the revocations now", failure);
+                    if (!closed) {
+                        context.setTimer(RETRY_MS, due -> read(partition, at));
+                    }
+                });
+    }
+
+    /**
+     * Applies the revocations that a read of the topic has returned, and returns the position for the next read.
+     * Applying a revocation twice does no harm.
+     */
+    private Position apply(Read.Result result, Position at) {
+        ByteBuffer batches = LogReads.copyAndRelease(result.records());
+        if (result.error() == Errors.OFFSET_OUT_OF_RANGE || result.diverging() != null) {
+            return Position.at(Math.max(0, result.logStartOffset()));
+        }
+        result.error().maybeThrow();
+        Position next = at;
+        for (RecordBatch batch : MemoryRecords.readableRecords(batches).batches()) {
+            batch.forEach(this::apply);
+            next = new Position(batch.nextOffset(), batch.partitionLeaderEpoch());
+        }
+        long nowMs = System.currentTimeMillis();
+        if (nowMs - purgedMs > PURGE_MS) {
+            purgedMs = nowMs;
+            revokedAtMs.values().removeIf(ms -> nowMs - ms > RETENTION_MS);
+        }
+        if (next.equals(at) || next.offset() >= result.lastStableOffset()) {
+            isLoaded = true;
+        }
+        if (!next.equals(at)) {
+            listeners.forEach(Runnable::run);
+        }
+        return next;
+    }
+
+    private void apply(Record record) {
+        try {
+            JsonObject json = new JsonObject(UTF_8.decode(record.value()).toString());
+            revokedAtMs.merge(
+                    new User(json.getString("issuer"), json.getString("name")), json.getLong("at"), Math::max);
+        } catch (RuntimeException garbled) {
+            LOG.warn(
+                    "skipped a record that is no revocation; topic={} offset={}",
+                    Token.REVOCATIONS_TOPIC,
+                    record.offset());
+        }
+    }
+}

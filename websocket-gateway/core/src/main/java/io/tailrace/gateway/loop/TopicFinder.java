@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.loop;
+
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.kafka.KafkaApis;
+import io.tailrace.gateway.session.ErrorCode;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/** Looks up topics for clients. A client without permission learns nothing about a topic. */
+public record TopicFinder(MetadataView metadata) {
+
+    public static final String OTHER_KEYS = "the token does not open the keys that the filter asks for";
+
+    private static final short METADATA_VERSION = 12;
+
+    /**
+     * The result of a lookup: the topic, or the error if {@code topic} is null.
+     *
+     * @param reason replaces the error's standard message
+     */
+    public record Found(@Nullable TopicImage topic, ErrorCode error, @Nullable String reason) {
+
+        public String text(String name) {
+            return reason != null
+                    ? reason
+                    : error == ErrorCode.NOT_AUTHORIZED ? "not allowed on " + name : "there is no topic " + name;
+        }
+    }
+
+    public Found find(String name, Visitor visitor, AclOperation operation) {
+        if (!visitor.may(operation, name)) {
+            return new Found(null, ErrorCode.NOT_AUTHORIZED, null);
+        }
+        return new Found(metadata.image().topics().get(name), ErrorCode.UNKNOWN_TOPIC, null);
+    }
+
+    /**
+     * Looks up a topic to write to. As for Kafka's producers, a missing topic is created if
+     * {@code auto.create.topics.enable} and the client's permissions allow it. A token never creates topics.
+     *
+     * @return a future that never fails, and is already complete unless a topic must be created
+     */
+    public Future<Found> findOrCreate(String name, Visitor visitor, KafkaApis apis) {
+        Found found = find(name, visitor, AclOperation.WRITE);
+        if (found.topic() != null || found.error() != ErrorCode.UNKNOWN_TOPIC || name.isEmpty()) {
+            return Future.succeededFuture(found);
+        }
+        if (visitor.token().isPresent()) {
+            return Future.succeededFuture(new Found(
+                    null, ErrorCode.UNKNOWN_TOPIC, "there is no topic " + name + ", and a token cannot create it"));
+        }
+        MetadataRequestData request = new MetadataRequestData().setAllowAutoTopicCreation(true);
+        request.topics().add(new MetadataRequestTopic().setName(name));
+        return apis.ask(visitor, METADATA_VERSION, request, MetadataResponseData.class)
+                .map(response -> created(
+                        name, visitor, response.topics().iterator().next().errorCode()))
+                .otherwise(lost -> new Found(null, ErrorCode.UNAVAILABLE, "the topic cannot be created now"));
+    }
+
+    private Found created(String name, Visitor visitor, short errorCode) {
+        Found found = find(name, visitor, AclOperation.WRITE);
+        Errors error = Errors.forCode(errorCode);
+        if (found.topic() != null) {
+            return found;
+        }
+        return switch (error) {
+            case NONE, UNKNOWN_TOPIC_OR_PARTITION ->
+                new Found(
+                        null,
+                        ErrorCode.UNKNOWN_TOPIC,
+                        "there is no topic " + name
+                                + ": create it first, as this broker creates none by itself (auto.create.topics.enable)");
+            case TOPIC_AUTHORIZATION_FAILED ->
+                new Found(
+                        null,
+                        ErrorCode.NOT_AUTHORIZED,
+                        "there is no topic " + name + ", and you may not create topics");
+            case INVALID_TOPIC_EXCEPTION ->
+                new Found(
+                        null,
+                        ErrorCode.UNKNOWN_TOPIC,
+                        "a topic cannot have this name: use up to 249 letters, digits, dots, hyphens or underscores");
+            default -> new Found(null, ErrorCode.of(error), "the topic cannot be created now: " + error.message());
+        };
+    }
+
+    /** Returns the requested partitions, or all if none was named. Returns null if one of them does not exist. */
+    public static @Nullable List<Integer> partitions(TopicImage topic, List<Integer> asked) {
+        int count = topic.partitions().size();
+        if (asked.isEmpty()) {
+            return IntStream.range(0, count).boxed().toList();
+        }
+        return asked.stream().allMatch(partition -> partition < count)
+                ? asked.stream().distinct().toList()
+                : null;
+    }
+}
