@@ -4,9 +4,7 @@ package io.tailrace.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
+import io.tailrace.support.Http;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.Map;
@@ -25,11 +23,7 @@ class DiskSpaceIT {
     @Test
     void aNodeWithoutRoomIsReadyAndNamesTheKeyThatStopsProducers() throws Exception {
         try (BrokerFixture node = BrokerFixture.start(dir, "log.dir.min.free.bytes", Long.toString(Long.MAX_VALUE))) {
-            HttpResponse<String> ready = HttpClient.newHttpClient()
-                    .send(
-                            HttpRequest.newBuilder(URI.create("http://localhost:" + node.httpPort() + "/readyz"))
-                                    .build(),
-                            HttpResponse.BodyHandlers.ofString());
+            HttpResponse<String> ready = Http.get("http://localhost:" + node.httpPort() + "/readyz");
             assertThat(ready.statusCode()).isEqualTo(200);
             assertThat(ready.body()).startsWith("ok, but only ").contains("log.dir.min.free.bytes", dir.toString());
             try (KafkaProducer<String, String> producer = new KafkaProducer<>(

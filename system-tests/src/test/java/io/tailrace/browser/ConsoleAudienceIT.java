@@ -8,13 +8,13 @@ import com.sun.net.httpserver.HttpServer;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.gateway.Socket;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.Http;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -42,7 +42,6 @@ import org.junit.jupiter.api.io.TempDir;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class ConsoleAudienceIT {
 
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final List<Integer> PORTS = List.of(FreePorts.one(), FreePorts.one(), FreePorts.one());
 
     /** A follower that hangs holds producers back for this long. */
@@ -92,7 +91,7 @@ final class ConsoleAudienceIT {
 
     private static Socket page(int node, String... frames) {
         Socket socket =
-                Socket.open(HTTP, URI.create(web(node).replace("http", "ws") + "v1/socket"), "tailrace.v1.json");
+                Socket.open(Http.CLIENT, URI.create(web(node).replace("http", "ws") + "v1/socket"), "tailrace.v1.json");
         List.of(frames).forEach(frame -> socket.send(frame.replace('\'', '"')));
         return socket;
     }

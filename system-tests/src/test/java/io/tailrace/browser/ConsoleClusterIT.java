@@ -6,12 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpServer;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.Http;
 import io.vertx.core.json.JsonObject;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -219,16 +217,13 @@ final class ConsoleClusterIT {
 
     private static String token(int node, String topic) throws Exception {
         String login = Base64.getEncoder().encodeToString("ada:lovelace".getBytes(StandardCharsets.UTF_8));
-        HttpRequest request = HttpRequest.newBuilder(URI.create("http://localhost:" + PORTS.get(node) + "/v1/tokens"))
-                .header("authorization", "Basic " + login)
-                .header("content-type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofString("{\"topics\":[\"" + topic + "\"]}"))
-                .build();
-        try (HttpClient http = HttpClient.newHttpClient()) {
-            HttpResponse<String> answer = http.send(request, HttpResponse.BodyHandlers.ofString());
-            assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
-            return new JsonObject(answer.body()).getString("token");
-        }
+        HttpResponse<String> answer = Http.post(
+                "http://localhost:" + PORTS.get(node) + "/v1/tokens",
+                "{\"topics\":[\"" + topic + "\"]}",
+                "authorization",
+                "Basic " + login);
+        assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
+        return new JsonObject(answer.body()).getString("token");
     }
 
     private static void write() throws Exception {

@@ -6,10 +6,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.support.Http;
 import io.vertx.core.json.JsonObject;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -324,7 +322,6 @@ class AuditedDayIT {
     /** By HTTP: the same changes, log-ins, and tokens for pages. */
     private void console() throws Exception {
         Map<String, Integer> answers = new LinkedHashMap<>();
-        HttpClient http = HttpClient.newHttpClient();
         for (String password : List.of(GUESS, FIRST)) {
             String login = Base64.getEncoder().encodeToString(("alice:" + password).getBytes(UTF_8));
             secrets.add(login);
@@ -332,13 +329,11 @@ class AuditedDayIT {
                     List.of("/v1/admin/topics", "{\"name\":\"parcels\",\"partitions\":1}"),
                     List.of("/v1/admin/users", "{\"user\":\"carol\",\"password\":\"" + SECOND + "\"}"),
                     List.of("/v1/tokens", "{\"topics\":[\"orders\"],\"access\":\"read\"}"))) {
-                HttpResponse<String> answer = http.send(
-                        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + broker.httpPort() + request.get(0)))
-                                .header("authorization", "Basic " + login)
-                                .header("content-type", "application/json")
-                                .POST(HttpRequest.BodyPublishers.ofString(request.get(1)))
-                                .build(),
-                        HttpResponse.BodyHandlers.ofString());
+                HttpResponse<String> answer = Http.post(
+                        "http://127.0.0.1:" + broker.httpPort() + request.get(0),
+                        request.get(1),
+                        "authorization",
+                        "Basic " + login);
                 answers.put(password + request.get(0), answer.statusCode());
                 Optional.ofNullable(
                                 new JsonObject(answer.body().startsWith("{") ? answer.body() : "{}").getString("token"))

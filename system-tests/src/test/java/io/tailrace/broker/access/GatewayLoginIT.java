@@ -8,10 +8,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.gateway.Socket;
+import io.tailrace.support.Http;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.WebSocket;
 import java.net.http.WebSocketHandshakeException;
@@ -43,8 +42,6 @@ class GatewayLoginIT {
 
     @TempDir
     static Path dir;
-
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     private static BrokerFixture broker;
 
@@ -83,12 +80,7 @@ class GatewayLoginIT {
     }
 
     private static HttpResponse<String> get(String path, String... headers) throws Exception {
-        HttpRequest.Builder request =
-                HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + broker.httpPort() + path));
-        if (headers.length > 0) {
-            request.headers(headers);
-        }
-        return HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
+        return Http.get("http://127.0.0.1:" + broker.httpPort() + path, headers);
     }
 
     @Test
@@ -116,13 +108,11 @@ class GatewayLoginIT {
     }
 
     private static HttpResponse<String> token(String body) throws Exception {
-        return HTTP.send(
-                HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + broker.httpPort() + "/v1/tokens"))
-                        .header("authorization", basic("ada", "löve:lace"))
-                        .header("content-type", "application/json")
-                        .POST(HttpRequest.BodyPublishers.ofString(body))
-                        .build(),
-                HttpResponse.BodyHandlers.ofString());
+        return Http.post(
+                "http://127.0.0.1:" + broker.httpPort() + "/v1/tokens",
+                body,
+                "authorization",
+                basic("ada", "löve:lace"));
     }
 
     private static String made(String body) throws Exception {
@@ -168,7 +158,7 @@ class GatewayLoginIT {
 
     /** As a page does: it can say nothing in the handshake but sub-protocols, and its browser names its origin. */
     private static String firstFrame(String hello, String... protocols) throws Exception {
-        WebSocket.Builder page = HTTP.newWebSocketBuilder().header("origin", "http://localhost:5173");
+        WebSocket.Builder page = Http.CLIENT.newWebSocketBuilder().header("origin", "http://localhost:5173");
         if (protocols.length > 0) {
             page.subprotocols("tailrace.v1.json", protocols);
         }
@@ -207,9 +197,10 @@ class GatewayLoginIT {
     @Test
     void aTokenInTheFirstFrameWorksWithoutAForeignOrigin() throws Exception {
         String hello = "{\"type\":\"hello\",\"token\":\"" + made("") + "\"}";
-        assertThat(firstFrame(HTTP.newWebSocketBuilder().subprotocols("tailrace.v1.json"), hello))
+        assertThat(firstFrame(Http.CLIENT.newWebSocketBuilder().subprotocols("tailrace.v1.json"), hello))
                 .contains("welcome");
-        WebSocket.Builder page = HTTP.newWebSocketBuilder()
+        WebSocket.Builder page = Http.CLIENT
+                .newWebSocketBuilder()
                 .header("origin", "http://127.0.0.1:" + broker.httpPort())
                 .subprotocols("tailrace.v1.json");
         assertThat(firstFrame(page, hello)).contains("welcome");
@@ -224,11 +215,11 @@ class GatewayLoginIT {
         URI address = URI.create("ws://127.0.0.1:" + broker.httpPort() + "/v1/socket");
         List<Socket> forgotten = new ArrayList<>();
         for (int i = 0; i < 25; i++) {
-            Socket socket = Socket.open(HTTP, address, "tailrace.v1.json", "bearer." + brief);
+            Socket socket = Socket.open(Http.CLIENT, address, "tailrace.v1.json", "bearer." + brief);
             socket.send("{\"type\":\"hello\"}");
             forgotten.add(socket);
         }
-        Socket renewed = Socket.open(HTTP, address, "tailrace.v1.json", "bearer." + brief);
+        Socket renewed = Socket.open(Http.CLIENT, address, "tailrace.v1.json", "bearer." + brief);
         renewed.send("{\"type\":\"hello\"}");
         long first = renewed.next("welcome").getLong("expires");
         renewed.send("{\"type\":\"hello\",\"token\":\"" + lasting + "\"}");
@@ -246,12 +237,14 @@ class GatewayLoginIT {
     @Test
     void webSocketsOpenForClientsThatLogIn() throws Exception {
         URI address = URI.create("ws://127.0.0.1:" + broker.httpPort() + "/v1/socket");
-        assertThatThrownBy(() -> HTTP.newWebSocketBuilder()
+        assertThatThrownBy(() -> Http.CLIENT
+                        .newWebSocketBuilder()
                         .buildAsync(address, new WebSocket.Listener() {})
                         .get(60, TimeUnit.SECONDS))
                 .hasCauseInstanceOf(WebSocketHandshakeException.class);
         CompletableFuture<String> welcome = new CompletableFuture<>();
-        WebSocket socket = HTTP.newWebSocketBuilder()
+        WebSocket socket = Http.CLIENT
+                .newWebSocketBuilder()
                 .header("authorization", basic("ada", "löve:lace"))
                 .buildAsync(address, new WebSocket.Listener() {
                     @Override

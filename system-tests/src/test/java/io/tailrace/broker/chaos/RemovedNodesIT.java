@@ -6,9 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
 import io.tailrace.support.FreePorts;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
+import io.tailrace.support.Http;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -94,33 +92,27 @@ class RemovedNodesIT {
 
     @Test
     void nodesOfTwoClustersAreNotReadyAndSayWhy() throws Exception {
-        try (ClusterProcesses cluster = new ClusterProcesses(dir, 2);
-                HttpClient http = HttpClient.newHttpClient()) {
+        try (ClusterProcesses cluster = new ClusterProcesses(dir, 2)) {
             int port = FreePorts.one();
-            HttpRequest ready = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/readyz"))
-                    .build();
+            String ready = "http://127.0.0.1:" + port + "/readyz";
             cluster.start(1, "cluster.begin.nodes", "1", "http.port", Integer.toString(port));
             cluster.start(2, "cluster.listener", "", "controller.quorum.bootstrap.servers", "");
             try (Admin admin = cluster.admin(2)) {
                 awaitNodes(cluster, admin, 1);
             }
-            cluster.eventually(() -> assertThat(http.send(ready, HttpResponse.BodyHandlers.ofString())
-                            .statusCode())
-                    .isEqualTo(200));
+            cluster.eventually(() -> assertThat(Http.get(ready).statusCode()).isEqualTo(200));
             cluster.stop(2);
 
             cluster.start(2);
 
             cluster.eventually(() -> {
-                HttpResponse<String> response = http.send(ready, HttpResponse.BodyHandlers.ofString());
+                HttpResponse<String> response = Http.get(ready);
                 assertThat(response.statusCode()).isEqualTo(503);
                 assertThat(response.body()).contains("but node 2 to cluster");
                 assertThat(cluster.printed(2)).anyMatch(it -> it.contains("meets another cluster"));
             });
             cluster.kill(2);
-            cluster.eventually(() -> assertThat(http.send(ready, HttpResponse.BodyHandlers.ofString())
-                            .statusCode())
-                    .isEqualTo(200));
+            cluster.eventually(() -> assertThat(Http.get(ready).statusCode()).isEqualTo(200));
         }
     }
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.Http;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -322,10 +323,7 @@ class ScalingIT {
         });
         awaitStream();
         URI console = stream.resolve("/v1/admin/cluster");
-        assertThat(HttpClient.newHttpClient()
-                        .send(HttpRequest.newBuilder(console).build(), HttpResponse.BodyHandlers.ofString())
-                        .body())
-                .contains("\"stateless\":true");
+        assertThat(Http.get(console).body()).contains("\"stateless\":true");
         try (Admin known = cluster.admin(STATELESS)) {
             assertThat(get(known.describeTopics(List.of("t")).allTopicNames())
                             .get("t")

@@ -2,11 +2,11 @@
 package io.tailrace.broker.ecosystem;
 
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.Http;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -20,8 +20,6 @@ public final class ConnectWorker implements AutoCloseable {
 
     /** The group of the workers. */
     static final String GROUP = "connect-cluster";
-
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     private final EcosystemProcess process;
     private final String address;
@@ -104,8 +102,7 @@ public final class ConnectWorker implements AutoCloseable {
     }
 
     private static String ask(HttpRequest.Builder request) throws IOException, InterruptedException {
-        HttpResponse<String> response =
-                HTTP.send(request.timeout(Duration.ofSeconds(30)).build(), HttpResponse.BodyHandlers.ofString());
+        HttpResponse<String> response = Http.send(request.timeout(Duration.ofSeconds(30)));
         if (response.statusCode() / 100 != 2) {
             throw new IOException(response.statusCode() + ": " + response.body());
         }

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.support.Eventually;
+import io.tailrace.support.Http;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -35,8 +35,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Administration over HTTP, seen from the other side by Kafka's own admin client. */
 @Timeout(120)
 final class AdminIT {
-
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     @TempDir
     static Path dir;
@@ -91,18 +89,12 @@ final class AdminIT {
     @Test
     void changesNothingForPagesOfOtherOriginsNorForForms() throws Exception {
         ok("POST", "topics", "{\"name\":\"guarded\"}");
-        HttpResponse<String> foreign = HTTP.send(
-                request("DELETE", "topics/guarded", null)
-                        .header("origin", "https://evil.example")
-                        .build(),
-                HttpResponse.BodyHandlers.ofString());
+        HttpResponse<String> foreign =
+                Http.send(request("DELETE", "topics/guarded", null).header("origin", "https://evil.example"));
         assertThat(foreign.statusCode()).isEqualTo(403);
-        HttpResponse<String> form = HTTP.send(
-                HttpRequest.newBuilder(address("topics"))
-                        .header("content-type", "text/plain")
-                        .POST(HttpRequest.BodyPublishers.ofString("{\"name\":\"formed\"}"))
-                        .build(),
-                HttpResponse.BodyHandlers.ofString());
+        HttpResponse<String> form = Http.send(HttpRequest.newBuilder(address("topics"))
+                .header("content-type", "text/plain")
+                .POST(HttpRequest.BodyPublishers.ofString("{\"name\":\"formed\"}")));
         assertThat(form.statusCode()).isEqualTo(415);
         assertThat(admin.listTopics().names().get()).contains("guarded").doesNotContain("formed");
     }
@@ -268,23 +260,18 @@ final class AdminIT {
     @Test
     void servesTheConsoleWithAPolicyThatLetsNothingElseIn() throws Exception {
         URI root = URI.create("http://127.0.0.1:" + broker.httpPort() + "/");
-        HttpResponse<String> page =
-                HTTP.send(HttpRequest.newBuilder(root).build(), HttpResponse.BodyHandlers.ofString());
+        HttpResponse<String> page = Http.get(root);
         assertThat(page.body()).contains("console/app.js");
         assertThat(page.headers().firstValue("content-security-policy")).hasValueSatisfying(policy -> assertThat(policy)
                 .contains("default-src 'none'", "script-src 'self'")
                 .doesNotContain("unsafe", "http"));
         for (String file : List.of("console/app.js", "console/console.css", "client.js", "openapi.json")) {
-            HttpResponse<String> asset =
-                    HTTP.send(HttpRequest.newBuilder(root.resolve(file)).build(), HttpResponse.BodyHandlers.ofString());
+            HttpResponse<String> asset = Http.get(root.resolve(file));
             assertThat(asset.statusCode()).as(file).isEqualTo(200);
-            HttpResponse<String> again = HTTP.send(
-                    HttpRequest.newBuilder(root.resolve(file))
-                            .header(
-                                    "if-none-match",
-                                    asset.headers().firstValue("etag").orElseThrow())
-                            .build(),
-                    HttpResponse.BodyHandlers.ofString());
+            HttpResponse<String> again = Http.get(
+                    root.resolve(file),
+                    "if-none-match",
+                    asset.headers().firstValue("etag").orElseThrow());
             assertThat(again.statusCode()).as(file).isEqualTo(304);
         }
     }
@@ -292,8 +279,7 @@ final class AdminIT {
     @Test
     void browsersKeepTheFilesOfTheConsoleUntilThereIsANewVersion() throws Exception {
         URI root = URI.create("http://127.0.0.1:" + broker.httpPort() + "/");
-        String page = HTTP.send(HttpRequest.newBuilder(root).build(), HttpResponse.BodyHandlers.ofString())
-                .body();
+        String page = Http.get(root).body();
         String script = page.replaceFirst("(?s).*src=\"([^\"]+app\\.js)\".*", "$1");
         for (String file : List.of(script, script.replace("console/app.js", "client.js"))) {
             assertThat(caching(root.resolve(file))).as(file).contains("immutable");
@@ -307,7 +293,7 @@ final class AdminIT {
 
     private static String caching(URI address) throws Exception {
         HttpResponse<Void> response =
-                HTTP.send(HttpRequest.newBuilder(address).build(), HttpResponse.BodyHandlers.discarding());
+                Http.CLIENT.send(HttpRequest.newBuilder(address).build(), HttpResponse.BodyHandlers.discarding());
         assertThat(response.statusCode()).as(address.toString()).isEqualTo(200);
         return response.headers().firstValue("cache-control").orElseThrow();
     }
@@ -397,7 +383,7 @@ final class AdminIT {
     }
 
     private static HttpResponse<String> send(String method, String path, String body) throws Exception {
-        return HTTP.send(request(method, path, body).build(), HttpResponse.BodyHandlers.ofString());
+        return Http.send(request(method, path, body));
     }
 
     private static HttpRequest.Builder request(String method, String path, String body) {

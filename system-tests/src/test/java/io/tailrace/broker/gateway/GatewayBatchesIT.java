@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.gateway.GatewayBinaryIT.In;
 import io.tailrace.broker.gateway.GatewayBinaryIT.Out;
+import io.tailrace.support.Http;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -48,8 +48,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Batches as they are stored, for a client that opens them with Kafka's own code and goes by docs/gateway-protocol.md otherwise. */
 @Timeout(180)
 final class GatewayBatchesIT {
-
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     @TempDir
     static Path dir;
@@ -374,7 +372,8 @@ final class GatewayBatchesIT {
     }
 
     private static Socket greeted(String protocol) throws Exception {
-        Socket wire = Socket.open(HTTP, URI.create("ws://localhost:" + node.httpPort() + "/v1/socket"), protocol);
+        Socket wire =
+                Socket.open(Http.CLIENT, URI.create("ws://localhost:" + node.httpPort() + "/v1/socket"), protocol);
         wire.send("{\"type\":\"hello\"}");
         assertThat(wire.next().getString("type")).isEqualTo("welcome");
         return wire;

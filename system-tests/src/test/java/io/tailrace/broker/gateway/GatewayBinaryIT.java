@@ -4,10 +4,10 @@ package io.tailrace.broker.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.support.Http;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -30,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 final class GatewayBinaryIT {
 
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final int COUNT = 500;
 
     @TempDir
@@ -276,7 +275,7 @@ final class GatewayBinaryIT {
 
     private static Socket greeted() throws Exception {
         URI address = URI.create("ws://localhost:" + node.httpPort() + "/v1/socket");
-        Socket wire = Socket.open(HTTP, address, "tailrace.v1.bin", "tailrace.v1.json");
+        Socket wire = Socket.open(Http.CLIENT, address, "tailrace.v1.bin", "tailrace.v1.json");
         assertThat(wire.raw().getSubprotocol()).isEqualTo("tailrace.v1.bin");
         wire.send("{\"type\":\"hello\"}");
         assertThat(wire.next().getString("type")).isEqualTo("welcome");

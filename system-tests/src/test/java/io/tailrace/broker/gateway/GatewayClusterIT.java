@@ -6,11 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.schemas.AvroOrders;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.Http;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -41,7 +40,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 final class GatewayClusterIT {
 
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final int NODES = 3;
     private static final int PARTITIONS = 6;
 
@@ -99,10 +97,7 @@ final class GatewayClusterIT {
     }
 
     private static JsonObject get(int node, String path) throws Exception {
-        HttpResponse<String> response = HTTP.send(
-                HttpRequest.newBuilder(URI.create("http://localhost:" + PORTS.get(node) + path))
-                        .build(),
-                HttpResponse.BodyHandlers.ofString());
+        HttpResponse<String> response = Http.get("http://localhost:" + PORTS.get(node) + path);
         assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
         return new JsonObject(response.body());
     }
@@ -136,7 +131,7 @@ final class GatewayClusterIT {
     }
 
     private static Socket greeted(String address, String name) {
-        Socket socket = Socket.open(HTTP, URI.create(address));
+        Socket socket = Socket.open(Http.CLIENT, URI.create(address));
         socket.send(new JsonObject().put("type", "hello").put("name", name).encode());
         return socket;
     }
@@ -336,7 +331,7 @@ final class GatewayClusterIT {
     }
 
     private static Socket visible(int node, String topic, String session) throws InterruptedException {
-        Socket socket = Socket.open(HTTP, URI.create("ws://localhost:" + PORTS.get(node) + "/v1/socket"));
+        Socket socket = Socket.open(Http.CLIENT, URI.create("ws://localhost:" + PORTS.get(node) + "/v1/socket"));
         socket.send("{\"type\":\"hello\",\"name\":\"" + session + "\",\"session\":\"" + session + "\"}");
         socket.send("{\"type\":\"sub\",\"id\":1,\"topic\":\"" + topic
                 + "\",\"filter\":{\"key\":\"room7\"},\"presence\":{}}");

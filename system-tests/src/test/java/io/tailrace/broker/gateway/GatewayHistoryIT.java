@@ -4,11 +4,10 @@ package io.tailrace.broker.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.support.Http;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +39,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(240)
 final class GatewayHistoryIT {
 
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final String CREDIT = ",\"credit\":{\"records\":10000,\"bytes\":100000000}}";
     private static final int PAGES = Integer.getInteger("tailrace.pages", 200);
     private static final int OTHERS = Integer.getInteger("tailrace.records", 120_000);
@@ -76,12 +74,8 @@ final class GatewayHistoryIT {
     }
 
     private static HttpResponse<String> send(String path, String body) throws Exception {
-        HttpRequest.Builder request =
-                HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + broker.httpPort() + "/v1/topics/" + path));
-        if (body != null) {
-            request.header("content-type", "application/json").POST(HttpRequest.BodyPublishers.ofString(body));
-        }
-        return HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
+        String url = "http://127.0.0.1:" + broker.httpPort() + "/v1/topics/" + path;
+        return body == null ? Http.get(url) : Http.post(url, body);
     }
 
     private static JsonObject json(String path, String body) throws Exception {
@@ -91,7 +85,7 @@ final class GatewayHistoryIT {
     }
 
     private static Socket subscribe(String topic, String key, String from) {
-        Socket socket = Socket.open(HTTP, URI.create("ws://127.0.0.1:" + broker.httpPort() + "/v1/socket"));
+        Socket socket = Socket.open(Http.CLIENT, URI.create("ws://127.0.0.1:" + broker.httpPort() + "/v1/socket"));
         socket.send("{\"type\":\"hello\"}");
         socket.send("{\"type\":\"sub\",\"id\":1,\"topic\":\"" + topic + "\",\"filter\":{\"key\":\"" + key
                 + "\"},\"from\":" + from + CREDIT);

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.Broker;
 import io.tailrace.broker.config.BrokerConfig;
+import io.tailrace.support.Http;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -39,8 +39,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The gateway of a running node, over real sockets, with stock Kafka clients on the other side. */
 @Timeout(120)
 final class GatewayIT {
-
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     @TempDir
     static Path dir;
@@ -259,13 +257,13 @@ final class GatewayIT {
     void writesOnceWhatIsPublishedAgainAfterABreak() throws Exception {
         String hello = "{\"type\":\"hello\",\"session\":\"0123456789abcdef\"}";
         String publish = "{\"type\":\"pub\",\"seq\":1,\"topic\":\"once\",\"value\":\"v\"}";
-        try (Socket socket = Socket.open(HTTP, address("ws", "/v1/socket"))) {
+        try (Socket socket = Socket.open(Http.CLIENT, address("ws", "/v1/socket"))) {
             socket.send(hello);
             assertThat(socket.next("welcome").getBoolean("resumed")).isFalse();
             socket.send(publish); // and gone, without waiting for the answer
         }
         for (int i = 0; i < 3; i++) {
-            try (Socket socket = Socket.open(HTTP, address("ws", "/v1/socket"))) {
+            try (Socket socket = Socket.open(Http.CLIENT, address("ws", "/v1/socket"))) {
                 socket.send(hello);
                 assertThat(socket.next("welcome").getBoolean("resumed")).isTrue();
                 socket.send(publish);
@@ -396,10 +394,7 @@ final class GatewayIT {
                 .hasSize(2)
                 .anyMatch(line -> line.contains("\"v98\""))
                 .anyMatch(line -> line.contains("\"v99\""));
-        HttpResponse<String> refused = HTTP.send(
-                HttpRequest.newBuilder(address("http", "/v1/topics/table/records?mode=sample"))
-                        .build(),
-                HttpResponse.BodyHandlers.ofString());
+        HttpResponse<String> refused = Http.get(address("http", "/v1/topics/table/records?mode=sample"));
         assertThat(refused.statusCode()).isEqualTo(400);
     }
 
@@ -452,23 +447,18 @@ final class GatewayIT {
     }
 
     private static Socket greeted() throws Exception {
-        Socket socket = Socket.open(HTTP, address("ws", "/v1/socket"));
+        Socket socket = Socket.open(Http.CLIENT, address("ws", "/v1/socket"));
         socket.send("{\"type\":\"hello\"}");
         assertThat(socket.next("welcome").getInteger("node")).isNotNull();
         return socket;
     }
 
     private static HttpResponse<String> get(String path) throws Exception {
-        return HTTP.send(HttpRequest.newBuilder(address("http", path)).build(), HttpResponse.BodyHandlers.ofString());
+        return Http.get(address("http", path));
     }
 
     private static HttpResponse<String> post(String topic, String body) throws Exception {
-        return HTTP.send(
-                HttpRequest.newBuilder(address("http", "/v1/topics/" + topic + "/records"))
-                        .header("content-type", "application/json")
-                        .POST(HttpRequest.BodyPublishers.ofString(body))
-                        .build(),
-                HttpResponse.BodyHandlers.ofString());
+        return Http.post(address("http", "/v1/topics/" + topic + "/records"), body);
     }
 
     /** Lines of a stream until so many begin with {@code until}. */
@@ -479,7 +469,8 @@ final class GatewayIT {
         }
         List<String> lines = new ArrayList<>();
         try (BufferedReader body = new BufferedReader(new InputStreamReader(
-                HTTP.send(request.build(), HttpResponse.BodyHandlers.ofInputStream())
+                Http.CLIENT
+                        .send(request.build(), HttpResponse.BodyHandlers.ofInputStream())
                         .body(),
                 StandardCharsets.UTF_8))) {
             int found = 0;

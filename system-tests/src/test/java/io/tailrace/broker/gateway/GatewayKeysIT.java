@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.support.Http;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
@@ -14,7 +15,6 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.WebSocket;
@@ -44,7 +44,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 final class GatewayKeysIT {
 
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final String CREDIT = ",\"credit\":{\"records\":10000,\"bytes\":10000000}}";
 
     /** Written last, to each partition. */
@@ -94,21 +93,19 @@ final class GatewayKeysIT {
     }
 
     private static String token(String wish) throws Exception {
-        HttpResponse<String> answer = HTTP.send(
-                request("/v1/tokens")
-                        .header(
-                                "authorization",
-                                "Basic " + Base64.getEncoder().encodeToString("shop:secret".getBytes(UTF_8)))
-                        .POST(HttpRequest.BodyPublishers.ofString(wish))
-                        .build(),
-                HttpResponse.BodyHandlers.ofString());
+        HttpResponse<String> answer = Http.send(request("/v1/tokens")
+                .header("authorization", "Basic " + Base64.getEncoder().encodeToString("shop:secret".getBytes(UTF_8)))
+                .POST(HttpRequest.BodyPublishers.ofString(wish)));
         assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
         return new JsonObject(answer.body()).getString("token");
     }
 
     private static Socket socket(String token, String protocol, String hello) {
         Socket socket = Socket.open(
-                HTTP, URI.create("ws://127.0.0.1:" + broker.httpPort() + "/v1/socket"), protocol, "bearer." + token);
+                Http.CLIENT,
+                URI.create("ws://127.0.0.1:" + broker.httpPort() + "/v1/socket"),
+                protocol,
+                "bearer." + token);
         socket.send("{\"type\":\"hello\"" + hello + "}");
         return socket;
     }
@@ -118,17 +115,13 @@ final class GatewayKeysIT {
     }
 
     private static HttpResponse<String> get(String token, String path) throws Exception {
-        return HTTP.send(
-                request(path).header("authorization", "Bearer " + token).build(), HttpResponse.BodyHandlers.ofString());
+        return Http.send(request(path).header("authorization", "Bearer " + token));
     }
 
     private static HttpResponse<String> post(String token, String path, String body) throws Exception {
-        return HTTP.send(
-                request(path)
-                        .header("authorization", "Bearer " + token)
-                        .POST(HttpRequest.BodyPublishers.ofString(body))
-                        .build(),
-                HttpResponse.BodyHandlers.ofString());
+        return Http.send(request(path)
+                .header("authorization", "Bearer " + token)
+                .POST(HttpRequest.BodyPublishers.ofString(body)));
     }
 
     /** All that a socket says until each partition has brought its last record. */
@@ -217,7 +210,8 @@ final class GatewayKeysIT {
                     .isEqualTo(found.getJsonArray("records").size());
         }
         assertThat(get(token, "/v1/admin/topics/chat").statusCode()).isEqualTo(403);
-        assertThatThrownBy(() -> HTTP.newWebSocketBuilder()
+        assertThatThrownBy(() -> Http.CLIENT
+                        .newWebSocketBuilder()
                         .subprotocols("kafka", "bearer." + token)
                         .buildAsync(
                                 URI.create("ws://127.0.0.1:" + broker.httpPort() + "/kafka"),
@@ -228,7 +222,7 @@ final class GatewayKeysIT {
 
     /** Server-sent events up to the last record of each partition. */
     private static String stream(String token, String path) throws Exception {
-        HttpResponse<InputStream> answer = HTTP.send(
+        HttpResponse<InputStream> answer = Http.CLIENT.send(
                 request(path).header("authorization", "Bearer " + token).build(),
                 HttpResponse.BodyHandlers.ofInputStream());
         assertThat(answer.statusCode()).isEqualTo(200);

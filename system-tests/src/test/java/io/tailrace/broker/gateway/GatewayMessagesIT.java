@@ -4,9 +4,9 @@ package io.tailrace.broker.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.support.Http;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
@@ -27,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 final class GatewayMessagesIT {
 
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final int FRAME_BYTES = 2 << 20;
 
     @TempDir
@@ -175,7 +174,7 @@ final class GatewayMessagesIT {
         URI address = URI.create("http://127.0.0.1:" + node.httpPort() + "/v1/topics/events/records?from=earliest");
         for (int reader = 0; reader < 3; reader++) {
             HttpResponse<Stream<String>> response =
-                    HTTP.send(HttpRequest.newBuilder(address).build(), HttpResponse.BodyHandlers.ofLines());
+                    Http.CLIENT.send(HttpRequest.newBuilder(address).build(), HttpResponse.BodyHandlers.ofLines());
             try (Stream<String> lines = response.body()) {
                 List<String> values = lines.filter(line -> line.startsWith("data: {\"partition\":0,\"offset\""))
                         .limit(sent.size())
@@ -189,7 +188,7 @@ final class GatewayMessagesIT {
     }
 
     private static Socket open() {
-        return Socket.open(HTTP, URI.create("ws://127.0.0.1:" + node.httpPort() + "/v1/socket"));
+        return Socket.open(Http.CLIENT, URI.create("ws://127.0.0.1:" + node.httpPort() + "/v1/socket"));
     }
 
     private static Socket greeted() throws Exception {

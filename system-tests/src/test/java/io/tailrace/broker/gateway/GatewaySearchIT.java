@@ -5,11 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.support.Http;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -225,7 +224,7 @@ final class GatewaySearchIT {
     }
 
     private static HttpResponse<String> get(String topic, String query) throws Exception {
-        return send(HttpRequest.newBuilder(address(topic + "/records?" + query)));
+        return Http.get(address(topic + "/records?" + query));
     }
 
     private static List<Long> numbers(List<JsonObject> answers) {
@@ -243,13 +242,7 @@ final class GatewaySearchIT {
     }
 
     private static HttpResponse<String> send(String path, String body) throws Exception {
-        return send(HttpRequest.newBuilder(address(path))
-                .header("content-type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofString(body)));
-    }
-
-    private static HttpResponse<String> send(HttpRequest.Builder request) throws Exception {
-        return HttpClient.newHttpClient().send(request.build(), HttpResponse.BodyHandlers.ofString());
+        return Http.post(address(path), body);
     }
 
     private static URI address(String path) {

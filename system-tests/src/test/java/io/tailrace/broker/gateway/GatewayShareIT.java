@@ -6,12 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.share.ShareClients;
+import io.tailrace.support.Http;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
@@ -21,8 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Members of share groups over WebSockets. Locks last an hour, so no record is delivered again because of a timeout. */
 class GatewayShareIT {
-
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     @TempDir
     static Path dir;
@@ -49,7 +45,7 @@ class GatewayShareIT {
     }
 
     private static Socket member(String group, String topic, int records) throws Exception {
-        Socket socket = Socket.open(HTTP, URI.create("ws://localhost:" + node.httpPort() + "/v1/socket"));
+        Socket socket = Socket.open(Http.CLIENT, URI.create("ws://localhost:" + node.httpPort() + "/v1/socket"));
         socket.send("{\"type\":\"hello\"}");
         socket.send("{\"type\":\"share\",\"id\":1,\"topic\":\"" + topic + "\",\"group\":\"" + group
                 + "\",\"credit\":{\"records\":" + records + ",\"bytes\":1000000}}");
@@ -74,10 +70,7 @@ class GatewayShareIT {
     }
 
     private static JsonObject group(String id) throws Exception {
-        HttpRequest request = HttpRequest.newBuilder(URI.create(node.web() + "v1/admin/groups/" + id))
-                .build();
-        return new JsonObject(
-                HTTP.send(request, HttpResponse.BodyHandlers.ofString()).body());
+        return new JsonObject(Http.get(node.web() + "v1/admin/groups/" + id).body());
     }
 
     @Test
@@ -111,7 +104,7 @@ class GatewayShareIT {
 
     @Test
     void aRejectedMemberGetsTheReason() throws Exception {
-        try (Socket socket = Socket.open(HTTP, URI.create("ws://localhost:" + node.httpPort() + "/v1/socket"))) {
+        try (Socket socket = Socket.open(Http.CLIENT, URI.create("ws://localhost:" + node.httpPort() + "/v1/socket"))) {
             socket.send("{\"type\":\"hello\"}");
             socket.send("{\"type\":\"share\",\"id\":3,\"topic\":\"nowhere\",\"group\":\"g\"}");
             assertThat(socket.next("err").getString("code")).isEqualTo("unknown-topic");

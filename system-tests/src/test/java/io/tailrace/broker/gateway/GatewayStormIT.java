@@ -4,9 +4,8 @@ package io.tailrace.broker.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.support.Http;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.WebSocket;
 import java.net.http.WebSocketHandshakeException;
@@ -29,8 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** All clients connect at once, or are disconnected at once. */
 @Timeout(180)
 class GatewayStormIT {
-
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     @TempDir
     Path dir;
@@ -82,7 +79,7 @@ class GatewayStormIT {
             CompletableFuture<WebSocket> opened;
             Socket socket = new Socket();
             do {
-                opened = HTTP.newWebSocketBuilder().buildAsync(address(), socket);
+                opened = Http.CLIENT.newWebSocketBuilder().buildAsync(address(), socket);
             } while (refusal(opened) != 0);
             sockets.add(socket);
         }
@@ -99,7 +96,7 @@ class GatewayStormIT {
     }
 
     private CompletableFuture<WebSocket> knock() {
-        return HTTP.newWebSocketBuilder().buildAsync(address(), new Socket());
+        return Http.CLIENT.newWebSocketBuilder().buildAsync(address(), new Socket());
     }
 
     private URI address() {
@@ -121,8 +118,7 @@ class GatewayStormIT {
 
     private long counted(String outcome) throws Exception {
         URI metrics = URI.create("http://127.0.0.1:" + node.httpPort() + "/metrics");
-        String text = HTTP.send(HttpRequest.newBuilder(metrics).build(), HttpResponse.BodyHandlers.ofString())
-                .body();
+        String text = Http.get(metrics).body();
         Matcher line = Pattern.compile(
                         "tailrace_gateway_handshakes_total\\{[^}]*outcome=\"" + outcome + "\"[^}]*} (\\S+)")
                 .matcher(text);

@@ -6,9 +6,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.support.Http;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -34,7 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 final class GatewayUsersIT {
 
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final String SHOP = "Basic " + Base64.getEncoder().encodeToString("shop:secret".getBytes(UTF_8));
 
     @TempDir
@@ -69,7 +68,7 @@ final class GatewayUsersIT {
         if (body != null) {
             request.POST(HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')));
         }
-        return HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
+        return Http.send(request);
     }
 
     private static HttpRequest.Builder request(String login, String path) {
@@ -96,8 +95,8 @@ final class GatewayUsersIT {
     }
 
     private static Socket socket(String token, String... frames) {
-        Socket socket =
-                Socket.open(HTTP, URI.create("ws://127.0.0.1:" + broker.httpPort() + "/v1/socket"), "tailrace.v1.json");
+        Socket socket = Socket.open(
+                Http.CLIENT, URI.create("ws://127.0.0.1:" + broker.httpPort() + "/v1/socket"), "tailrace.v1.json");
         say(socket, "{'type':'hello','token':'" + token + "'}");
         Stream.of(frames).forEach(frame -> say(socket, frame));
         return socket;
@@ -219,7 +218,7 @@ final class GatewayUsersIT {
         String old = token("eve");
         String others = token("bob");
         HttpResponse<Stream<String>> stream =
-                HTTP.send(request(old, "topics/news/records").build(), HttpResponse.BodyHandlers.ofLines());
+                Http.CLIENT.send(request(old, "topics/news/records").build(), HttpResponse.BodyHandlers.ofLines());
         try (Socket socket = socket(old);
                 Socket bystander = socket(others)) {
             socket.next("welcome");

@@ -8,9 +8,9 @@ import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.net.RawClient;
 import io.tailrace.broker.net.WebSocketWire;
 import io.tailrace.support.Eventually;
+import io.tailrace.support.Http;
 import java.io.ByteArrayOutputStream;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.WebSocket;
 import java.net.http.WebSocketHandshakeException;
 import java.nio.ByteBuffer;
@@ -47,7 +47,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 final class KafkaOverWebSocketIT {
 
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final long PATIENCE_S = 60;
 
     @TempDir
@@ -198,7 +197,7 @@ final class KafkaOverWebSocketIT {
     }
 
     private static int refusal(String path, String subProtocol, String origin) {
-        WebSocket.Builder builder = HTTP.newWebSocketBuilder().subprotocols(subProtocol);
+        WebSocket.Builder builder = Http.CLIENT.newWebSocketBuilder().subprotocols(subProtocol);
         if (origin != null) {
             builder.header("origin", origin);
         }

@@ -7,11 +7,10 @@ import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.gateway.Socket;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.Golden;
+import io.tailrace.support.Http;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +41,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 final class MetricsIT {
 
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final Pattern NAME = Pattern.compile("\\b((?:tailrace|jvm|process)_[a-z_]+)\\{");
 
     @TempDir
@@ -124,7 +122,8 @@ final class MetricsIT {
 
     @Test
     void countsBrowsersAndForgetsThemWhenTheyLeave() throws Exception {
-        try (Socket socket = Socket.open(HTTP, URI.create("ws://127.0.0.1:" + broker.httpPort() + "/v1/socket"))) {
+        try (Socket socket =
+                Socket.open(Http.CLIENT, URI.create("ws://127.0.0.1:" + broker.httpPort() + "/v1/socket"))) {
             socket.send("{\"type\":\"hello\"}");
             socket.send("{\"type\":\"sub\",\"id\":1,\"topic\":\"measured\",\"from\":\"earliest\","
                     + "\"credit\":{\"records\":5,\"bytes\":100000}}");
@@ -202,10 +201,7 @@ final class MetricsIT {
     }
 
     private static String scrape() throws Exception {
-        HttpResponse<String> response = HTTP.send(
-                HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + broker.httpPort() + "/metrics"))
-                        .build(),
-                HttpResponse.BodyHandlers.ofString());
+        HttpResponse<String> response = Http.get("http://127.0.0.1:" + broker.httpPort() + "/metrics");
         assertThat(response.statusCode()).isEqualTo(200);
         assertThat(response.headers().firstValue("content-type"))
                 .hasValueSatisfying(type -> assertThat(type).contains("version=0.0.4"));

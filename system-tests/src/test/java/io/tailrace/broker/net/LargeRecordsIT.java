@@ -5,10 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.NodeProcess;
+import io.tailrace.support.Http;
 import io.vertx.core.json.JsonObject;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
@@ -73,16 +71,10 @@ class LargeRecordsIT {
     private static int saveAll(NodeProcess node) throws Exception {
         Matcher address = Pattern.compile("http://\\S+:\\d+").matcher(node.output());
         assertThat(address.find()).as(node.output()).isTrue();
-        HttpClient client = HttpClient.newHttpClient();
         JsonObject search = new JsonObject().put("limit", 1_000);
         int count = 0;
         do {
-            HttpResponse<String> response = client.send(
-                    HttpRequest.newBuilder(URI.create(address.group() + "/v1/topics/quiet/search"))
-                            .header("content-type", "application/json")
-                            .POST(HttpRequest.BodyPublishers.ofString(search.encode()))
-                            .build(),
-                    HttpResponse.BodyHandlers.ofString());
+            HttpResponse<String> response = Http.post(address.group() + "/v1/topics/quiet/search", search.encode());
             if (response.statusCode() != 503) {
                 assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
                 JsonObject page = new JsonObject(response.body());

@@ -3,12 +3,12 @@ package io.tailrace.broker.schemas;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.support.Http;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
@@ -25,8 +25,6 @@ public final class AvroOrders {
               {"name":"customer","type":{"type":"record","name":"Customer","fields":[{"name":"name","type":"string"},{"name":"city","type":"string"}]}},
               {"name":"total","type":"double"},
               {"name":"status","type":{"type":"enum","name":"Status","symbols":["OPEN","SHIPPED"]}}]}""";
-
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     private AvroOrders() {}
 
@@ -67,7 +65,7 @@ public final class AvroOrders {
         for (int i = 0; i < headers.length; i += 2) {
             request.header(headers[i], headers[i + 1]);
         }
-        return HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
+        return Http.send(request);
     }
 
     /** Returns the schema's id. */
