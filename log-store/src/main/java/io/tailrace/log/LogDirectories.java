@@ -2,9 +2,11 @@
 package io.tailrace.log;
 
 import io.tailrace.log.disk.Disk;
+import io.tailrace.log.disk.OwnFiles;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.recovery.DurableFile;
 import io.tailrace.log.recovery.LogCheckpoint;
+import io.tailrace.log.recovery.PartitionMetadata;
 import io.tailrace.log.recovery.ShardCheckpoint;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -14,6 +16,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -47,7 +50,13 @@ public final class LogDirectories {
 
     private static final String SEQUENCE_FILE = "checkpoint-sequence";
 
-    private static final Pattern PARTITION = Pattern.compile("(.+)-(\\d{1,9})");
+    /** A number with a leading zero is no partition's, as in {@code export-2026-01}. */
+    private static final Pattern PARTITION = Pattern.compile("(.+)-(0|[1-9]\\d{0,8})");
+
+    private static final Pattern DELETED = Pattern.compile(".+-\\d{1,9}\\.[0-9a-fx]+(-torn)?" + DELETE_SUFFIX);
+
+    /** The directories that other parts of the node, or the file system, keep in a log directory. */
+    private static final Set<String> OF_OTHER_PARTS = Set.of("__cluster_metadata", "key-indexes", "lost+found");
 
     /**
      * A partition directory that was found at startup.
@@ -61,6 +70,7 @@ public final class LogDirectories {
      * The content of one log directory, or the failure that makes it unusable.
      *
      * @param futures the partial copies of logs that were being moved to this directory
+     * @param foreign the directories that the node has not written, or not alone. It leaves them in place
      * @param missing partitions that are listed in checkpoints but have no directory
      * @param isWhole whether checkpoints exist and all of them are readable
      */
@@ -69,12 +79,14 @@ public final class LogDirectories {
             List<Found> partitions,
             List<String> deleted,
             List<String> futures,
+            List<String> foreign,
             List<TopicPartition> missing,
             boolean isWhole,
             OldJournals journals,
             @Nullable StorageException fault) {
         static Listing unusable(Path path, StorageException fault) {
-            return new Listing(path, List.of(), List.of(), List.of(), List.of(), false, OldJournals.NONE, fault);
+            return new Listing(
+                    path, List.of(), List.of(), List.of(), List.of(), List.of(), false, OldJournals.NONE, fault);
         }
     }
 
@@ -148,6 +160,19 @@ public final class LogDirectories {
         return failures;
     }
 
+    /** Returns the directories that the node has not written, or not alone, and that it therefore leaves in place. */
+    public List<Path> foreign() {
+        return listings.stream()
+                .flatMap(listing -> listing.foreign.stream().map(listing.path::resolve))
+                .toList();
+    }
+
+    /** Returns true if the file system of any log directory takes names that differ only in case for the same. */
+    public boolean ignoresCase() {
+        return listings.stream()
+                .anyMatch(listing -> disk.exists(listing.path.resolve(SEQUENCE_FILE.toUpperCase(Locale.ROOT))));
+    }
+
     List<Listing> listings() {
         return listings;
     }
@@ -180,14 +205,23 @@ public final class LogDirectories {
         List<Found> partitions = new ArrayList<>();
         List<String> deleted = new ArrayList<>();
         List<String> futures = new ArrayList<>();
+        List<String> foreign = new ArrayList<>();
         for (String name : disk.list(path)) {
-            Matcher matcher = PARTITION.matcher(name);
-            if (name.endsWith(DELETE_SUFFIX)) {
+            Path directory = path.resolve(name);
+            if (OF_OTHER_PARTS.contains(name) || !disk.isDirectory(directory)) {
+                continue;
+            }
+            TopicPartition partition = partition(name).orElse(null);
+            if (DELETED.matcher(name).matches()) {
                 deleted.add(name);
-            } else if (FutureLogs.partition(name).isPresent()) {
+                if (!OwnFiles.LOG.isOwn(disk, directory)) {
+                    foreign.add(name);
+                }
+            } else if (FutureLogs.partition(name).isPresent() && OwnFiles.LOG.isOwn(disk, directory)) {
                 futures.add(name);
-            } else if (matcher.matches() && disk.isDirectory(path.resolve(name))) {
-                var partition = new TopicPartition(matcher.group(1), Integer.parseInt(matcher.group(2)));
+            } else if (partition == null || !(checkpoints.entries.containsKey(partition) || isLog(disk, directory))) {
+                foreign.add(name);
+            } else {
                 partitions.add(new Found(
                         partition,
                         checkpoints.entries.get(partition),
@@ -204,10 +238,28 @@ public final class LogDirectories {
                 partitions,
                 deleted,
                 futures,
+                foreign,
                 List.copyOf(missing),
                 checkpoints.isWhole,
                 OldJournals.read(disk, path, unclean),
                 null);
+    }
+
+    /** Returns the partition whose directory would have this name. */
+    static Optional<TopicPartition> partition(String name) {
+        Matcher matcher = PARTITION.matcher(name);
+        return matcher.matches()
+                ? Optional.of(new TopicPartition(matcher.group(1), Integer.parseInt(matcher.group(2))))
+                : Optional.empty();
+    }
+
+    /**
+     * Returns true if a directory that no checkpoint lists is a log. An empty one is not, although a crash may have left
+     * it, because an operator's would look the same.
+     */
+    private static boolean isLog(Disk disk, Path directory) {
+        return disk.exists(directory.resolve(PartitionMetadata.FILE))
+                || (!disk.list(directory).isEmpty() && OwnFiles.LOG.isOwn(disk, directory));
     }
 
     /**

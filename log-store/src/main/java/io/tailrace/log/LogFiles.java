@@ -4,6 +4,9 @@ package io.tailrace.log;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.Disk.OpenMode;
 import io.tailrace.log.disk.DiskFile;
+import io.tailrace.log.disk.OwnFiles;
+import io.tailrace.log.disk.StorageException;
+import io.tailrace.log.disk.StorageException.Kind;
 import io.tailrace.log.recovery.DurableFile;
 import io.tailrace.log.recovery.LogLoader;
 import io.tailrace.log.recovery.PartitionMetadata;
@@ -12,6 +15,7 @@ import io.tailrace.log.segment.SegmentFiles;
 import io.tailrace.log.segment.SegmentListing;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
@@ -62,6 +66,41 @@ final class LogFiles {
     }
 
     /**
+     * Frees the directory's name for a new log. It removes only what a failed creation leaves: an empty directory, or one
+     * with nothing but a topic id file that names no other topic.
+     *
+     * @throws StorageException if anything else has the name, such as the log of {@code Orders} for {@code orders} on a
+     *     file system that ignores case
+     */
+    void claim(Uuid topicId) {
+        Path directory = directory();
+        if (!disk.exists(directory)) {
+            return;
+        }
+        boolean isUnused = OwnFiles.LOG.isOwn(disk, directory)
+                && disk.list(directory).stream().allMatch(PartitionMetadata.FILE::equals)
+                && readTopicId().orElse(topicId).equals(topicId);
+        if (!isUnused) {
+            String name = partition.toString();
+            String other = disk.list(logDir).stream()
+                    .filter(name::equalsIgnoreCase)
+                    .findFirst()
+                    .orElse(name);
+            throw new StorageException(
+                    Kind.IO,
+                    "cannot create the log of " + partition + ", because " + logDir.resolve(other) + " exists"
+                            + (other.equals(name)
+                                    ? " and is not its log; move that out of the log directory"
+                                    : " and the file system ignores case; delete one of the two topics"));
+        }
+        retire(disk, directory, disk::delete);
+    }
+
+    private Optional<Uuid> readTopicId() {
+        return DurableFile.read(disk, file(PartitionMetadata.FILE)).flatMap(PartitionMetadata::decode);
+    }
+
+    /**
      * Creates the log's directory and its topic id file, without syncing them. {@link #addCreation} makes the directory
      * durable later.
      */
@@ -74,9 +113,7 @@ final class LogFiles {
 
     /** Rewrites the topic id file if a crash has left it missing or torn. */
     void restoreTopicId(Uuid topicId) {
-        if (DurableFile.read(disk, file(PartitionMetadata.FILE))
-                .flatMap(PartitionMetadata::decode)
-                .isEmpty()) {
+        if (readTopicId().isEmpty()) {
             create(topicId);
         }
     }
@@ -201,7 +238,6 @@ final class LogFiles {
     }
 
     static void retire(Disk disk, Path directory, Consumer<Path> retired) {
-        disk.list(directory).forEach(name -> retired.accept(directory.resolve(name)));
-        retired.accept(directory);
+        OwnFiles.LOG.removable(disk, directory).forEach(retired);
     }
 }

@@ -4,6 +4,7 @@ package io.tailrace.log;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.Disk.OpenMode;
 import io.tailrace.log.disk.DiskFile;
+import io.tailrace.log.disk.OwnFiles;
 import io.tailrace.log.producer.ProducerSnapshot;
 import io.tailrace.log.recovery.DurableFile;
 import io.tailrace.log.recovery.LoadedLog;
@@ -195,7 +196,9 @@ final class LogMove {
             own.add(name(segment, SegmentFiles.LOG));
             INDEXES.forEach(suffix -> own.add(name(segment, suffix)));
         }
-        disk.list(copy).stream().filter(name -> !own.contains(name)).forEach(name -> disk.delete(copy.resolve(name)));
+        OwnFiles.LOG.list(disk, copy).stream()
+                .filter(name -> !own.contains(name))
+                .forEach(name -> disk.delete(copy.resolve(name)));
         if (!loaded.producers().hasCorruptMarker()) {
             write(
                     SegmentFiles.name(loaded.producers().endOffset(), SegmentFiles.PRODUCER_SNAPSHOT),

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -98,13 +99,16 @@ public final class LogMoves {
         boolean isWhole = listings.stream().allMatch(listing -> listing.fault() == null);
         for (int i = 0; i < logDirs.size(); i++) {
             LogDirectory logDir = logDirs.get(i);
-            listings.get(i).partitions().stream()
-                    .map(LogDirectories.Found::partition)
+            LogDirectories.Listing listing = listings.get(i);
+            Stream<TopicPartition> empty = listing.foreign().stream()
+                    .filter(name -> disk.list(logDir.path().resolve(name)).isEmpty())
+                    .flatMap(name -> LogDirectories.partition(name).stream());
+            Stream.concat(listing.partitions().stream().map(LogDirectories.Found::partition), empty)
                     .filter(partition -> owns.test(partition) && !logs.containsKey(partition))
                     .forEach(torn -> wanted.put(
                             // a log whose creation was interrupted must be created again in the same log directory
                             torn, new Request(logDir, null)));
-            for (String name : listings.get(i).futures()) {
+            for (String name : listing.futures()) {
                 TopicPartition partition = FutureLogs.partition(name).orElseThrow();
                 PartitionLog log = logs.get(partition);
                 if (!owns.test(partition) || (log == null && !isWhole)) {

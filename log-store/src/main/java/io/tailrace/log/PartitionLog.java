@@ -411,6 +411,7 @@ public final class PartitionLog {
      *     otherwise null
      */
     void create(@Nullable Path aside) {
+        state.files().claim(topicId());
         if (aside != null) {
             state.files().createDurably(topicId(), state.tickets().noteOfNewLog(), aside);
             state.syncs().truncationNoted();

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -197,6 +198,16 @@ public final class ShardLog implements AutoCloseable {
 
     /** Removes the log at once, and schedules its files for deletion through {@link #removals}. Readers that have files open can finish. */
     public void delete(TopicPartition partition) {
+        remove(partition, this::aside);
+    }
+
+    /** Removes the log from the shard, but keeps its files in a directory whose name ends in {@code -stray}. */
+    public void setAside(TopicPartition partition) {
+        remove(partition, log -> log.logDirectory()
+                .resolve(partition + "." + state.uniqueName() + LogDirectories.STRAY_SUFFIX));
+    }
+
+    private void remove(TopicPartition partition, Function<PartitionLog, Path> target) {
         moves.cancel(partition);
         PartitionLog log = logs.remove(partition);
         if (log != null) {
@@ -204,7 +215,7 @@ public final class ShardLog implements AutoCloseable {
             if (ticket != null && !ticket.cancelWrites(log.state().files().directory())) {
                 strays.add(partition);
             }
-            log.delete(aside(log));
+            log.delete(target.apply(log));
             checkpoints.deleted(partition);
         }
     }

@@ -106,7 +106,8 @@ public final class NodeCore {
         this.config = config;
         this.links = links;
         this.directories = directories;
-        this.metadata = new NodeMetadata(vertx, config, links, claimed, restored, broken::tryComplete);
+        this.metadata = new NodeMetadata(
+                vertx, config, links, claimed, directories.ignoresCase(), restored, broken::tryComplete);
         if (!directories.failures().isEmpty()) {
             metadata.logLost();
         }

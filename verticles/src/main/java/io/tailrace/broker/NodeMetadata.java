@@ -62,6 +62,7 @@ final class NodeMetadata {
             BrokerConfig config,
             ClusterLinks links,
             List<MetaProperties> claimed,
+            boolean ignoreCase,
             List<MetadataRecord> restored,
             Consumer<Throwable> broken) {
         this.config = config;
@@ -74,7 +75,7 @@ final class NodeMetadata {
         this.plane = new ControlPlane(
                 vertx,
                 links.bus(),
-                controllerConfig(directory, restored),
+                controllerConfig(directory, ignoreCase, restored),
                 config.cluster().heartbeatMs(),
                 config.cluster().voters(),
                 new KafkaConfigPolicy(keys, config.explicit()),
@@ -187,14 +188,16 @@ final class NodeMetadata {
         return plane.stop();
     }
 
-    private ControllerConfig controllerConfig(MetaProperties locked, List<MetadataRecord> restored) {
+    private ControllerConfig controllerConfig(
+            MetaProperties locked, boolean ignoreCase, List<MetadataRecord> restored) {
         return new ControllerConfig(
                 config.node().id(),
                 locked.clusterId(),
                 new ControllerConfig.TopicDefaults(
                         config.topics().partitions(),
                         config.topics().replicationFactor(),
-                        config.topics().deletable()),
+                        config.topics().deletable(),
+                        ignoreCase),
                 NodeFeatures.levels(
                         config.node().stores(), RemoteStorageKeys.of(config).isPresent()),
                 Optional.of(Incarnation.of(

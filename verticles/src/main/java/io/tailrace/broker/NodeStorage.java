@@ -10,6 +10,8 @@ import io.tailrace.log.disk.RealDisk;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The node's storage, opened before any component starts. The node owns the directories until the locks are closed. */
 record NodeStorage(
@@ -18,6 +20,8 @@ record NodeStorage(
         LogDirectories directories,
         DiskSpace space,
         List<MetadataRecord> restored) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeStorage.class);
 
     static NodeStorage open(BrokerConfig config, Optional<String> clusterId) throws Exception {
         List<Path> dirs = config.storage().dirs();
@@ -29,8 +33,15 @@ record NodeStorage(
                     dirs, config.node().id(), isNew ? config.metadata().clusterId() : clusterId);
             DiskSpace space = new DiskSpace(config.storage());
             space.look();
-            return new NodeStorage(
-                    locks, claimed, LogDirectories.open(new RealDisk(space::seen), dirs), space, restored);
+            LogDirectories directories = LogDirectories.open(new RealDisk(space::seen), dirs);
+            List<Path> foreign = directories.foreign();
+            if (!foreign.isEmpty()) {
+                LOG.warn(
+                        "the node leaves {} directories in place that are not its logs: {}",
+                        foreign.size(),
+                        foreign.subList(0, Math.min(foreign.size(), 20)));
+            }
+            return new NodeStorage(locks, claimed, directories, space, restored);
         } catch (Exception refused) {
             locks.close();
             throw refused;

@@ -148,8 +148,14 @@ public record ControllerConfig(
      * @param partitions {@code num.partitions}
      * @param replicationFactor {@code default.replication.factor}
      * @param deletionAllowed {@code delete.topic.enable}
+     * @param ignoreCase true if names that differ only in case collide, because they would share a directory
      */
-    public record TopicDefaults(int partitions, int replicationFactor, boolean deletionAllowed) {}
+    public record TopicDefaults(int partitions, int replicationFactor, boolean deletionAllowed, boolean ignoreCase) {
+
+        public TopicDefaults(int partitions, int replicationFactor, boolean deletionAllowed) {
+            this(partitions, replicationFactor, deletionAllowed, false);
+        }
+    }
 
     /**
      * The supported levels of one feature.

@@ -49,7 +49,7 @@ import org.apache.kafka.common.config.TopicConfig;
 /** Routes each controller request to the class that decides it. */
 final class Decisions {
 
-    private final TopicNames names = new TopicNames();
+    private final TopicNames names;
     private final TopicCreation creation;
     private final TopicChanges topics;
     private final ConfigAlterations configs;
@@ -73,6 +73,7 @@ final class Decisions {
     Decisions(ControllerConfig config, ConfigPolicy policy) {
         features = new FeatureChanges(config);
         ConfigChecks checks = new ConfigChecks(policy, features);
+        names = new TopicNames(config.topics().ignoreCase());
         creation = new TopicCreation(config, checks, names);
         topics = new TopicChanges(config, names, creation);
         configs = new ConfigAlterations(checks);

@@ -133,11 +133,7 @@ final class TopicCreation {
         if (image.topics().containsKey(name)) {
             return Optional.of(Outcome.refused(Errors.TOPIC_ALREADY_EXISTS, "Topic '" + name + "' already exists."));
         }
-        return names.collision(name)
-                .map(other -> Outcome.refused(
-                        Errors.INVALID_TOPIC_EXCEPTION,
-                        "Topic '" + name + "' collides with topic '" + other
-                                + "': names that differ only in '.' and '_' share their metrics."));
+        return names.collision(name).map(reason -> Outcome.refused(Errors.INVALID_TOPIC_EXCEPTION, reason));
     }
 
     private static Optional<Outcome> numbersDefect(NewTopic topic) {

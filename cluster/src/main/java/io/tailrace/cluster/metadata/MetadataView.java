@@ -26,7 +26,7 @@ public interface MetadataView {
      * Returns true if the topic was deleted while this node was starting. The log shards may never have seen an image
      * with that topic, and so cannot detect the deletion by comparing images.
      */
-    default boolean wasDeletedAtStart(Uuid topicId) {
+    default boolean wasDeletedAtStart(Uuid topicId, String name) {
         return false;
     }
 }

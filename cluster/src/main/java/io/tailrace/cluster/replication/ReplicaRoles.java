@@ -52,7 +52,8 @@ import org.jspecify.annotations.Nullable;
  * since the last image. Otherwise an earlier fetch could reach the leader after the deletion, and report records that this node no longer has</td></tr>
  * </table>
  *
- * <p>Any other log on disk is left alone: an image that lost a topic must not cost its data as well.
+ * <p>Any other log on disk is left alone: an image that lost a topic must not cost its data as well. That includes a
+ * log whose name is not that of the topic with its id, such as an operator's copy.
  */
 public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
 
@@ -323,9 +324,9 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         if (isAnyDeleted || isNewlyRegistered) {
             logs.forEach((topicId, name) -> {
                 TopicIdPartition partition = new TopicIdPartition(topicId, name);
-                if (image.topicNames().containsKey(topicId)) {
+                if (name.topic().equals(image.topicNames().get(topicId))) {
                     deleteIfMoved(partition, find(image, partition), effects);
-                } else if (before.topicNames().containsKey(topicId)) {
+                } else if (name.topic().equals(before.topicNames().get(topicId))) {
                     effects.add(new RoleEffect.Delete(partition, Reason.TOPIC_DELETED));
                 }
             });
@@ -394,7 +395,9 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
             if (!mayCreate || brokerEpoch() < 0) {
                 return;
             }
-            if (there != null) {
+            if (there != null && image.topicNames().containsKey(there)) {
+                effects.add(new RoleEffect.SetAside(new TopicIdPartition(there, partition.topicPartition())));
+            } else if (there != null) {
                 deleteReplaced(new TopicIdPartition(there, partition.topicPartition()), effects);
             }
         }

@@ -4,6 +4,7 @@ package io.tailrace.log.compaction;
 import io.tailrace.log.compaction.CompactionResult.Replacement;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.DiskFile;
+import io.tailrace.log.disk.OwnFiles;
 import io.tailrace.log.segment.SegmentFiles;
 import io.tailrace.protocol.record.BatchLayout;
 import io.tailrace.protocol.record.RecordBatchView;
@@ -106,12 +107,12 @@ public final class SegmentSwap {
      */
     public static int recover(Disk disk, Path directory) {
         int completed = 0;
-        for (String name : disk.list(directory)) {
+        for (String name : OwnFiles.LOG.list(disk, directory)) {
             if (name.endsWith(SegmentFiles.CLEANED)) {
                 disk.delete(directory.resolve(name));
             }
         }
-        for (String name : disk.list(directory)) {
+        for (String name : OwnFiles.LOG.list(disk, directory)) {
             OptionalLong swapped = SegmentFiles.offset(name, SegmentFiles.LOG + SegmentFiles.SWAP);
             if (swapped.isPresent()) {
                 long base = swapped.getAsLong();
@@ -119,7 +120,7 @@ public final class SegmentSwap {
                 completed++;
             }
         }
-        for (String name : disk.list(directory)) {
+        for (String name : OwnFiles.LOG.list(disk, directory)) {
             if (name.endsWith(SegmentFiles.SWAP)) {
                 disk.delete(directory.resolve(name));
             }
@@ -135,7 +136,7 @@ public final class SegmentSwap {
      * segment's end. That is harmless: its values are superseded, and the next pass removes it.
      */
     private static List<Long> covered(Disk disk, Path directory, long baseOffset, long endOffset) {
-        return disk.list(directory).stream()
+        return OwnFiles.LOG.list(disk, directory).stream()
                 .map(name -> SegmentFiles.offset(name, SegmentFiles.LOG))
                 .filter(OptionalLong::isPresent)
                 .map(OptionalLong::getAsLong)

@@ -67,6 +67,10 @@ public interface Disk {
 
     boolean isDirectory(Path path);
 
+    default boolean isSymbolicLink(Path path) {
+        return false;
+    }
+
     /** Returns the bytes that this process may still write to the file system that holds {@code directory}. */
     long usableBytes(Path directory);
 

@@ -207,6 +207,11 @@ public final class RealDisk implements Disk {
     }
 
     @Override
+    public boolean isSymbolicLink(Path path) {
+        return Files.isSymbolicLink(path);
+    }
+
+    @Override
     public long usableBytes(Path directory) {
         // this takes one statvfs call, whereas a FileStore would also read the mount table
         long freeBytes = directory.toFile().getUsableSpace();

@@ -4,6 +4,7 @@ package io.tailrace.log.journal;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.Disk.OpenMode;
 import io.tailrace.log.disk.DiskFile;
+import io.tailrace.log.disk.OwnFiles;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.disk.StorageException.Kind;
 import java.nio.ByteBuffer;
@@ -51,7 +52,7 @@ public final class JournalFiles {
 
     /** Returns the existing journal files of all shards and starts. */
     public List<Path> list() {
-        return disk.list(directory).stream()
+        return OwnFiles.JOURNAL.list(disk, directory).stream()
                 .filter(name -> name.endsWith(SUFFIX))
                 .map(directory::resolve)
                 .toList();
@@ -142,7 +143,7 @@ public final class JournalFiles {
 
     /** Deletes the spare journal files that were being prepared for reuse when the node crashed. */
     public void removeClaimed() {
-        for (String name : disk.list(directory)) {
+        for (String name : OwnFiles.JOURNAL.list(disk, directory)) {
             if (name.endsWith(CLAIMED)) {
                 disk.delete(directory.resolve(name));
             }
@@ -157,7 +158,7 @@ public final class JournalFiles {
      */
     boolean reuse(Path target, int fileBytes) {
         Path claimed = target.resolveSibling(target.getFileName() + CLAIMED);
-        for (String name : disk.list(directory)) {
+        for (String name : OwnFiles.JOURNAL.list(disk, directory)) {
             if (name.endsWith(SPARE) && claim(directory.resolve(name), claimed)) {
                 if (disk.size(claimed) == fileBytes) {
                     forgetEntries(claimed);

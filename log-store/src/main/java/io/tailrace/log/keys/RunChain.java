@@ -3,6 +3,7 @@ package io.tailrace.log.keys;
 
 import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.DiskFile;
+import io.tailrace.log.disk.OwnFiles;
 import io.tailrace.log.disk.StorageException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -43,7 +44,7 @@ final class RunChain {
         this.directory = directory;
         this.config = config;
         this.openRuns = openRuns;
-        List<String> names = disk.list(directory);
+        List<String> names = OwnFiles.KEY_INDEX.list(disk, directory);
         names.stream()
                 .flatMap(name -> Run.load(disk, directory, name).stream())
                 .sorted(Comparator.comparingLong(Run::from).thenComparingLong(run -> -run.until()))
@@ -82,7 +83,7 @@ final class RunChain {
         merges.clear();
         obsolete.clear();
         logStartOffset = 0;
-        deleteDurably(disk.list(directory));
+        deleteDurably(OwnFiles.KEY_INDEX.list(disk, directory));
     }
 
     /**

@@ -2,12 +2,13 @@
 package io.tailrace.log.segment;
 
 import io.tailrace.log.disk.Disk;
+import io.tailrace.log.disk.OwnFiles;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** A snapshot of the file names in a partition's directory. */
+/** A snapshot of the names of a log's files. Other files in its directory are left out. */
 public final class SegmentListing {
 
     private final Disk disk;
@@ -16,7 +17,7 @@ public final class SegmentListing {
     private final Set<String> known;
 
     public SegmentListing(Disk disk, Path directory) {
-        this(disk, directory, disk.list(directory));
+        this(disk, directory, OwnFiles.LOG.list(disk, directory));
     }
 
     private SegmentListing(Disk disk, Path directory, List<String> names) {

@@ -8,8 +8,8 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.MoveProgress;
 import io.tailrace.cluster.metadata.codec.ImageSnapshot;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -24,7 +24,7 @@ public final class MetadataPublisher implements MetadataView {
     private record Published(LogPosition position, ClusterImage image) {}
 
     private final List<Consumer<ClusterImage>> listeners = new CopyOnWriteArrayList<>();
-    private final Set<Uuid> deletedAtStart = ConcurrentHashMap.newKeySet();
+    private final Map<Uuid, String> deletedAtStart = new ConcurrentHashMap<>();
     private volatile boolean isStarting = true;
     private volatile Optional<MoveProgress> moves = Optional.empty();
     private volatile Published newest = new Published(LogPosition.START, ClusterImage.empty(""));
@@ -49,8 +49,8 @@ public final class MetadataPublisher implements MetadataView {
     }
 
     @Override
-    public boolean wasDeletedAtStart(Uuid topicId) {
-        return deletedAtStart.contains(topicId);
+    public boolean wasDeletedAtStart(Uuid topicId, String name) {
+        return name.equals(deletedAtStart.get(topicId));
     }
 
     /**
@@ -63,7 +63,7 @@ public final class MetadataPublisher implements MetadataView {
 
     void publish(LogPosition position, ClusterImage image) {
         if (isStarting) {
-            deletedAtStart.addAll(image.topicsDeletedSince(newest.image()).keySet());
+            deletedAtStart.putAll(image.topicsDeletedSince(newest.image()));
         }
         newest = new Published(position, image);
         for (Consumer<ClusterImage> listener : listeners) {

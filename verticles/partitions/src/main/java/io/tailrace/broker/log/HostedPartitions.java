@@ -269,10 +269,11 @@ final class HostedPartitions {
     private void finishDeletions() {
         List<Path> unknown = new ArrayList<>(0);
         for (PartitionLog log : List.copyOf(shardLog.partitions())) {
-            if (roles.image().topicNames().containsKey(log.topicId())) {
+            String topic = log.topicPartition().topic();
+            if (topic.equals(roles.image().topicNames().get(log.topicId()))) {
                 continue;
             }
-            if (metadata.wasDeletedAtStart(log.topicId())) {
+            if (metadata.wasDeletedAtStart(log.topicId(), topic)) {
                 delete(new RoleEffect.Delete(
                         new TopicIdPartition(log.topicId(), log.topicPartition()), RoleEffect.Reason.TOPIC_DELETED));
             } else {
@@ -369,6 +370,11 @@ final class HostedPartitions {
         switch (effect) {
             case RoleEffect.Open it -> open(it, nowMs);
             case RoleEffect.Delete it -> delete(it);
+            case RoleEffect.SetAside it -> {
+                TopicPartition name = it.partition().topicPartition();
+                LOG.warn("{}: the log has the id of another topic; its directory now ends in -stray", name);
+                shardLog.setAside(name);
+            }
             case RoleEffect.OnOpen it -> {
                 HostedPartition hosted = byKey.get(key(it.partition()));
                 if (hosted == null) {

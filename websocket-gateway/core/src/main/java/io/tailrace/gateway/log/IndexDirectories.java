@@ -3,10 +3,12 @@ package io.tailrace.gateway.log;
 
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.log.disk.Disk;
+import io.tailrace.log.disk.OwnFiles;
 import io.tailrace.log.disk.StorageException;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
@@ -19,6 +21,8 @@ record IndexDirectories(Disk disk, Path root) {
 
     private static final long DELETE_IDLE_MS = TimeUnit.DAYS.toMillis(7);
 
+    private static final Pattern NAME = Pattern.compile("[\\w-]{22}\\.\\d+");
+
     Path of(PartitionKey partition) {
         return root.resolve(partition.topicId() + "." + partition.partition());
     }
@@ -30,7 +34,9 @@ record IndexDirectories(Disk disk, Path root) {
         for (String name : disk.list(root)) {
             Path directory = root.resolve(name);
             boolean exists = topics.contains(name.substring(0, Math.max(0, name.lastIndexOf('.'))));
-            if (!inUse.contains(directory) && (!exists || nowMs - disk.modifiedMs(directory) > DELETE_IDLE_MS)) {
+            if (NAME.matcher(name).matches()
+                    && !inUse.contains(directory)
+                    && (!exists || nowMs - disk.modifiedMs(directory) > DELETE_IDLE_MS)) {
                 delete(directory);
             }
         }
@@ -39,8 +45,7 @@ record IndexDirectories(Disk disk, Path root) {
     /** Deletes one index. A failure is logged, and {@link #deleteUnused} tries again. */
     void delete(Path directory) {
         try {
-            disk.list(directory).forEach(file -> disk.delete(directory.resolve(file)));
-            disk.delete(directory);
+            OwnFiles.KEY_INDEX.removable(disk, directory).forEach(disk::delete);
         } catch (StorageException e) {
             LOG.warn("cannot delete the key index {}", directory, e);
         }
