@@ -504,10 +504,10 @@ class Tailrace {
     socket.onerror = (event) => (trouble = event?.message);
     clearInterval(this.#pinger);
     this.#pinger = setInterval(() => {
-      if (this.#pinged !== undefined && Date.now() - this.#pinged > ANSWER_MS) {
+      if (this.#pinged !== undefined && performance.now() - this.#pinged > ANSWER_MS) {
         this.#abandon(socket);
       } else if (this.#open && this.#pinged === undefined) {
-        this.#pinged = Date.now();
+        this.#pinged = performance.now();
         this.#send({ type: 'ping' });
       }
     }, PING_MS);

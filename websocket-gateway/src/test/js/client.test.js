@@ -156,7 +156,7 @@ test('a hidden page stays connected, though its timers run once a minute', async
   let answers = true;
   let minute;
   const pinged = [];
-  t.mock.method(Date, 'now', () => now);
+  t.mock.method(performance, 'now', () => now);
   t.mock.method(Math, 'random', () => 0);
   t.mock.method(globalThis, 'setInterval', (run) => (minute = run));
   const { client, sockets } = serverThat((frame) => {

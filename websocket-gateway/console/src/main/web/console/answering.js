@@ -11,8 +11,8 @@ let listener = () => {};
 export function answered(path, response) {
   if (typeof response.node !== 'number') return response;
   const isNew = !nodes.has(response.node);
-  nodes.set(response.node, { ...nodes.get(response.node), node: response.node, atMs: Date.now(), [path]: response });
-  for (const { node, atMs } of nodes.values()) if (Date.now() - atMs > FORGET_MS) nodes.delete(node);
+  nodes.set(response.node, { ...nodes.get(response.node), node: response.node, atMs: performance.now(), [path]: response });
+  for (const { node, atMs } of nodes.values()) if (performance.now() - atMs > FORGET_MS) nodes.delete(node);
   if (isNew) listener();
   return response;
 }

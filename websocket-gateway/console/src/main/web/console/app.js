@@ -210,7 +210,7 @@ async function greet() {
 /** The log-in service often knows the user still, and sends the browser back at once; the address keeps what is shown. */
 function logInAgain() {
   const last = Number(sessionStorage.getItem('tailrace.login'));
-  if (document.hidden || document.querySelector('dialog') || Date.now() - last < LOGIN_PAUSE_MS) return;
+  if (document.hidden || document.querySelector('dialog') || Math.abs(Date.now() - last) < LOGIN_PAUSE_MS) return;
   sessionStorage.setItem('tailrace.login', String(Date.now()));
   location.reload();
 }

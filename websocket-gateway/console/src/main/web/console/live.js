@@ -134,13 +134,13 @@ export class Tail {
     } else if (event.type === 'state') {
       if (event.state === 'offline') this.unread.add(event.partition);
       else this.unread.delete(event.partition);
-      if (event.state === 'catching-up') this.#behind.set(event.partition, Date.now());
+      if (event.state === 'catching-up') this.#behind.set(event.partition, performance.now());
       else this.#behind.delete(event.partition);
     }
   }
 
   #isTooLate() {
-    return this.#behind.size > 0 && Math.min(...this.#behind.values()) < Date.now() - PATIENCE_MS;
+    return this.#behind.size > 0 && Math.min(...this.#behind.values()) < performance.now() - PATIENCE_MS;
   }
 
   /** Keeps only the latest records, for a hidden window or a burst. */

@@ -68,7 +68,9 @@ final class LogCleaning {
         if (loaded.segments().all().size() == 1) {
             return OptionalDouble.empty();
         }
-        CompactionPlan plan = CompactionPolicy.plan(snapshot(loaded, highWatermark, List.of(), Map.of()), nowMs);
+        CompactionPlan plan = CompactionPolicy.plan(
+                snapshot(loaded, highWatermark, List.of(), Map.of()),
+                state.shard().timestamp(nowMs));
         return plan.isDue() ? OptionalDouble.of(plan.dirtyRatio()) : OptionalDouble.empty();
     }
 
@@ -111,7 +113,10 @@ final class LogCleaning {
         CleaningClaim given = new CleaningClaim();
         claim = given;
         return Optional.of(new ClaimedPlan(
-                CompactionPolicy.plan(snapshot(loaded, highWatermark, aborted, lastBatches), nowMs), given));
+                CompactionPolicy.plan(
+                        snapshot(loaded, highWatermark, aborted, lastBatches),
+                        state.shard().timestamp(nowMs)),
+                given));
     }
 
     private CleanableLog snapshot(

@@ -447,8 +447,8 @@ final class LogState {
         if (loaded != null) {
             loaded.producers().evict(eviction);
         } else if (known != null && evictableWritesMs().anyMatch(ms -> ms <= eviction.cutoffMs())) {
-            ProducerStates producers =
-                    known.restore(shard.config().producers(), logEndOffset, forgottenUpTo, shard.nowMs());
+            ProducerStates producers = known.restore(
+                    shard.config().producers(), logEndOffset, forgottenUpTo, shard.timestamp(shard.nowMs()));
             producers.evict(eviction);
             forgottenUpTo = producers.forgottenUpTo();
             resting = UnloadedLog.of(known.epochs(), producers);

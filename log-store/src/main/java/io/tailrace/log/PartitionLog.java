@@ -157,7 +157,7 @@ public final class PartitionLog {
      *
      * @param batches one or more whole batches, from position to limit
      * @param terms {@link TransactionTerms#NONE} except for transaction markers and verified transactional batches
-     * @param nowMs the host's clock, milliseconds since the epoch
+     * @param nowMs the host's steady clock
      */
     public AppendResult append(
             ByteBuffer batches, int leaderEpoch, AppendOrigin origin, TransactionTerms terms, long nowMs) {
@@ -300,14 +300,14 @@ public final class PartitionLog {
 
     /** Returns true if {@link #deleteOldSegments} may delete something. It neither loads nor recovers the log. */
     public boolean mayHaveOldSegments(long nowMs) {
-        return isOnline() && (state.inMemory() != null || nowMs >= state.idleRetentionMs());
+        return isOnline() && (state.inMemory() != null || state.shard().timestamp(nowMs) >= state.idleRetentionMs());
     }
 
     /** Forgets producers that have been idle for too long. It does nothing for an unloaded log, which expires its producers when it is loaded. */
     public void expireProducers(long nowMs) {
         LoadedLog inMemory = state.inMemory();
         if (inMemory != null) {
-            inMemory.producers().expire(nowMs);
+            inMemory.producers().expire(state.shard().timestamp(nowMs));
             state.countProducers();
         }
     }

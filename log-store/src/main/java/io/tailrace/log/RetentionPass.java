@@ -20,7 +20,12 @@ final class RetentionPass {
     static int run(LogState log, LogConfig.RetentionConfig retention, long highWatermark, long nowMs) {
         Segments segments = log.loaded().segments();
         List<RetainedSegment> retained = describe(log, nowMs);
-        int count = RetentionPolicy.deletable(retained, retention, log.logStartOffset(), highWatermark, nowMs);
+        int count = RetentionPolicy.deletable(
+                retained,
+                retention,
+                log.logStartOffset(),
+                highWatermark,
+                log.shard().timestamp(nowMs));
         if (count == retained.size()) { // the active segment has expired too, so replace it with an empty one
             segments.roll(segments.endOffset(), nowMs);
         }
@@ -45,6 +50,6 @@ final class RetentionPass {
         }
         Disk disk = log.shard().resources().disk();
         Path file = log.files().directory().resolve(SegmentFiles.name(segment.baseOffset(), SegmentFiles.LOG));
-        return disk.exists(file) ? disk.modifiedMs(file) : nowMs;
+        return disk.exists(file) ? disk.modifiedMs(file) : log.shard().timestamp(nowMs);
     }
 }

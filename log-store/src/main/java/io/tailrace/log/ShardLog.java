@@ -229,7 +229,7 @@ public final class ShardLog implements AutoCloseable {
      * Writes the batches that were appended since the last call, and returns the files to sync. There are none while an
      * earlier sync is still in flight.
      *
-     * @param nowMs the host's clock, milliseconds since the epoch
+     * @param nowMs the host's steady clock
      */
     public TurnEnd endTurn(long nowMs) {
         return endTurn(nowMs, false);
@@ -455,6 +455,14 @@ public final class ShardLog implements AutoCloseable {
      */
     public List<PartitionLog> toBeTrimmed() {
         return state.rooms().idle().toList();
+    }
+
+    /**
+     * Sets how far the wall clock is ahead of the steady clock; 0 at first. Every {@code nowMs} of a shard and its logs
+     * is a time of the steady clock. The wall clock counts only for the timestamps of records and files.
+     */
+    public void setWallClockAhead(long aheadMs) {
+        state.setWallClockAhead(aheadMs);
     }
 
     /** Runs periodic housekeeping, and requests a checkpoint when one is due. Call it about once a second. */

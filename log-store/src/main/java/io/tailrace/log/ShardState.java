@@ -39,6 +39,7 @@ final class ShardState {
     private long checkpointSequence;
     private int names;
     private long nowMs;
+    private long wallClockAheadMs;
 
     ShardState(LogDirectories directories, ShardLogConfig config, long nowMs) {
         this.config = config;
@@ -171,7 +172,7 @@ final class ShardState {
         return Long.toHexString(firstSequence) + "x" + config.shard() + "x" + names++;
     }
 
-    /** Returns the current time, as last passed in by the caller of the shard. The log store reads no clock itself. */
+    /** Returns the steady clock, as last passed in by the caller of the shard. The log store reads no clock itself. */
     long nowMs() {
         return nowMs;
     }
@@ -180,12 +181,21 @@ final class ShardState {
         this.nowMs = nowMs;
     }
 
+    /** Converts a time of the steady clock to the wall clock, to compare it with timestamps of records or files. */
+    long timestamp(long steadyMs) {
+        return steadyMs + wallClockAheadMs;
+    }
+
+    void setWallClockAhead(long aheadMs) {
+        wallClockAheadMs = aheadMs;
+    }
+
     /**
      * Returns a loader for the logs of this shard.
      *
      * @param retired receives the files to delete later
      */
     LogLoader loader(Consumer<Path> retired) {
-        return new LogLoader(resources, config.producers(), retired, nowMs);
+        return new LogLoader(resources, config.producers(), retired, nowMs, timestamp(nowMs));
     }
 }

@@ -56,7 +56,8 @@ final class Staging {
                         Errors.KAFKA_STORAGE_ERROR,
                         "the log directory is almost full: less than log.dir.min.free.bytes is free");
             }
-            var appendTerms = new AppendTerms(state.config(), origin, state.nextOffset(), leaderEpoch, nowMs, facts);
+            var appendTerms = new AppendTerms(
+                    state.config(), origin, state.nextOffset(), leaderEpoch, shard.timestamp(nowMs), facts);
             return switch (shard.preparation().prepare(buffer, appendTerms)) {
                 case PreparedAppend.Ready ready -> stage(loaded, ready, origin, terms);
                 case PreparedAppend.Rejected rejected ->
@@ -103,7 +104,7 @@ final class Staging {
             if (view.partitionLeaderEpoch() >= 0) {
                 assignEpoch(loaded.epochs(), view.partitionLeaderEpoch(), view.baseOffset());
             }
-            CompletedTransaction ended = loaded.producers().append(view, shard.nowMs());
+            CompletedTransaction ended = loaded.producers().append(view, shard.timestamp(shard.nowMs()));
             if (ended != null) {
                 if (ended.aborted()) {
                     aborts.add(ended.indexEntry());

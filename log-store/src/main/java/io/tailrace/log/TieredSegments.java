@@ -68,7 +68,7 @@ public final class TieredSegments {
             log.state().shard().removals().skipDelay(log.state().files().directory(), nowMs);
             return deleted;
         }
-        long retried = log.producers().firstRetriableOffset(nowMs - RETRY_WINDOW_MS);
+        long retried = log.producers().firstRetriableOffset(log.state().shard().timestamp(nowMs) - RETRY_WINDOW_MS);
         return log.deleteOldSegments(nowMs, Math.min(end, Math.max(retried, log.logStartOffset())));
     }
 }

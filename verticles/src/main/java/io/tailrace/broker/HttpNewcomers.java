@@ -3,6 +3,7 @@ package io.tailrace.broker;
 
 import io.netty.channel.ChannelFuture;
 import io.tailrace.broker.net.DescriptorReserve;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.impl.HttpServerConnection;
@@ -30,7 +31,7 @@ final class HttpNewcomers implements Handler<HttpConnection> {
         if (connection instanceof HttpServerConnection known
                 && reserve.isTouchedBy(known.channelHandlerContext().channel())) {
             ChannelFuture unused = known.channelHandlerContext().channel().close();
-            long nowMs = System.currentTimeMillis();
+            long nowMs = SteadyClock.nowMs();
             long lastMs = toldMs.get();
             if (nowMs - lastMs >= LINE_EACH_MS && toldMs.compareAndSet(lastMs, nowMs)) {
                 LOG.warn(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.bench;
 
+import io.tailrace.protocol.time.SteadyClock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -125,11 +126,11 @@ record ProduceWorkload(
     private void consume(Target target, String topicName, Progress progress) {
         try (KafkaConsumer<byte[], byte[]> client = Clients.consumer(target, topicName, partitionCount)) {
             long seen = 0;
-            long lastMs = System.currentTimeMillis();
+            long lastMs = SteadyClock.nowMs();
             while (seen < recordCount) {
                 ConsumerRecords<byte[], byte[]> records = client.poll(POLL);
                 seen += records.count();
-                long nowMs = System.currentTimeMillis();
+                long nowMs = SteadyClock.nowMs();
                 if (records.count() > 0) {
                     lastMs = nowMs;
                 } else if (nowMs - lastMs > STALL_MS) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.bench;
 
+import io.tailrace.protocol.time.SteadyClock;
 import java.io.OutputStream;
 import java.io.PrintStream;
 
@@ -42,7 +43,7 @@ final class Progress {
 
     /** Reports the completed fraction of the current step. It is cheap enough to call every few thousand records. */
     void at(double done) {
-        long nowMs = System.currentTimeMillis();
+        long nowMs = SteadyClock.nowMs();
         if (!terminal || nowMs - drawnMs < REDRAW_MS) {
             return;
         }

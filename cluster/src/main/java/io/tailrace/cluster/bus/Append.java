@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * {@code deadlineMs} is over (REQUEST_TIMED_OUT; the batches stay). The reply waits for the slowest partition.
  *
  * @param acks 0, 1 or -1
- * @param deadlineMs until when to wait for replication, milliseconds since the epoch
+ * @param deadlineMs until when to wait for replication, on the steady clock
  * @param connectionId the client's connection, or {@link #NO_CONNECTION}. Connections share the rate of an overloaded shard
  */
 public record Append(Origin origin, short acks, long deadlineMs, List<Part> parts, long connectionId)

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Batches are returned whole, so the first one may begin before the requested offset. An error, a diverging epoch or
  * a gate that another shard has opened ends the wait at once.
  *
- * @param deadlineMs in epoch milliseconds; in the past for a read that does not wait
+ * @param deadlineMs on the steady clock; in the past for a read that does not wait
  * @param gate counts the available bytes of all shards of one fetch towards {@code minBytes}
  * @param budget the {@code maxBytes} that all shards of one fetch share
  * @param follower the replica that reads; null for a consumer

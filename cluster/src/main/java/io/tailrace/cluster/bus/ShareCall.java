@@ -24,7 +24,7 @@ public sealed interface ShareCall<R> {
     /**
      * Acquires records, or waits for some.
      *
-     * @param deadlineMs the end of the wait, in epoch milliseconds
+     * @param deadlineMs the end of the wait, on the steady clock
      * @param minBytes the bytes that end the wait early; 1 for any record
      * @param maxRecords may be exceeded to complete a batch, unless {@code exact} is set
      * @param partitions in the order in which they are served

@@ -42,13 +42,20 @@ public final class LogLoader {
     private final ProducerLimits producerLimits;
     private final Consumer<Path> retired;
     private final long nowMs;
+    private final long timestampMs;
 
     /** @param retired receives the files to delete later */
-    public LogLoader(ShardResources resources, ProducerLimits producerLimits, Consumer<Path> retired, long nowMs) {
+    public LogLoader(
+            ShardResources resources,
+            ProducerLimits producerLimits,
+            Consumer<Path> retired,
+            long nowMs,
+            long timestampMs) {
         this.resources = resources;
         this.producerLimits = producerLimits;
         this.retired = retired;
         this.nowMs = nowMs;
+        this.timestampMs = timestampMs;
     }
 
     /**
@@ -98,7 +105,7 @@ public final class LogLoader {
             onEpochsCorrected.accept(epochs);
         }
         long trustedBelow = tail.isClean() ? segments.endOffset() : tail.checkedFromOffset();
-        var producers = new ProducerLoader(resources, listing, producerLimits, nowMs)
+        var producers = new ProducerLoader(resources, listing, producerLimits, timestampMs)
                 .load(segments, start, trustedBelow, forgottenUpTo);
         return new LoadedLog(segments, epochs, producers, start, tail.isChanged());
     }
@@ -118,7 +125,7 @@ public final class LogLoader {
             Unsynced unsynced) {
         SegmentListing listing = new SegmentListing(resources.disk(), directory);
         List<Segment> found = new TailRecovery(resources, listing, config, retired).resume(endOffset);
-        ProducerStates producers = resting.restore(producerLimits, endOffset, forgottenUpTo, nowMs);
+        ProducerStates producers = resting.restore(producerLimits, endOffset, forgottenUpTo, timestampMs);
         return new LoadedLog(
                 new Segments(resources, directory, found, unsynced, retired, nowMs),
                 resting.epochs(),

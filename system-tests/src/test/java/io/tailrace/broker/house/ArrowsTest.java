@@ -104,9 +104,10 @@ final class ArrowsTest {
                     "io.tailrace.protocol..", "io.tailrace.log..", "io.tailrace.cluster..")
             .as("pure classes");
 
-    /** Pure, and without the seam to real files. */
-    private static final DescribedPredicate<JavaClass> DETERMINISTIC =
-            PURE.and(not(resideInAnyPackage("io.tailrace.log.disk.."))).as("deterministic classes");
+    /** Pure, and without the seams to real files and to the clock. */
+    private static final DescribedPredicate<JavaClass> DETERMINISTIC = PURE.and(
+                    not(resideInAnyPackage("io.tailrace.log.disk..", "io.tailrace.protocol.time..")))
+            .as("deterministic classes");
 
     private static final String[] SHELL_LIBRARIES = {
         "io.vertx..", "io.netty..", "com.hazelcast..", "org.apache.ratis..", "io.smallrye..", "io.micrometer.."
@@ -212,6 +213,9 @@ final class ArrowsTest {
                 .callMethod(System.class, "currentTimeMillis")
                 .orShould()
                 .callMethod(System.class, "nanoTime")
+                .orShould()
+                .dependOnClassesThat()
+                .resideInAPackage("io.tailrace.protocol.time..")
                 .orShould()
                 .callMethod(java.time.Instant.class, "now")
                 .orShould()

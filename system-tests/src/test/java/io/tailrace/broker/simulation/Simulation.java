@@ -3,10 +3,10 @@ package io.tailrace.broker.simulation;
 
 import io.tailrace.broker.chaos.Checker;
 import io.tailrace.broker.simulation.platform.Scheduler;
-import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.log.disk.SimDisk;
 import io.tailrace.log.journal.JournalFiles;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.List;

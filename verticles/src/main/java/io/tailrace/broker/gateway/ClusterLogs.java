@@ -20,6 +20,7 @@ import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.log.LogRead;
 import io.tailrace.log.LogSlice;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -163,7 +164,7 @@ public final class ClusterLogs implements LogShards {
 
     private Future<Read.Reply> read(int leader, PartitionKey partition, Read read) {
         Read.Part part = read.parts().get(0);
-        long waitMs = Math.max(0, read.deadlineMs() - System.currentTimeMillis());
+        long waitMs = Math.max(0, read.deadlineMs() - SteadyClock.nowMs());
         NodeCall.ReadAt call =
                 new NodeCall.ReadAt(partition, part.fetchOffset(), part.lastFetchedEpoch(), part.maxBytes(), waitMs);
         return ask(leader, partition, call, waitMs)
@@ -210,7 +211,7 @@ public final class ClusterLogs implements LogShards {
     /** What was sent and not answered may have been written. */
     private Future<Append.Reply> write(
             int leader, PartitionKey partition, Append append, Optional<LeaderClaim> sender) {
-        long waitMs = Math.max(0, append.deadlineMs() - System.currentTimeMillis());
+        long waitMs = Math.max(0, append.deadlineMs() - SteadyClock.nowMs());
         NodeCall.Write call =
                 new NodeCall.Write(partition, append.parts().get(0).records(), waitMs, sender);
         return ask(leader, partition, call, waitMs)

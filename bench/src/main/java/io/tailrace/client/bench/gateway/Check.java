@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.bench.gateway;
 
+import io.tailrace.protocol.time.SteadyClock;
+
 /**
  * Checks that every client got all its records, once and in order. The results of a run that loses records would be
  * meaningless.
@@ -24,8 +26,8 @@ final class Check {
         for (int client = 0; client < readers; client++) {
             expected += keyCount == 0 ? sent : ofKey(client, keyCount, sent);
         }
-        long deadlineMs = System.currentTimeMillis() + TIMEOUT_MS;
-        while (fleet.sum(Client::received) < expected && System.currentTimeMillis() < deadlineMs) {
+        long deadlineMs = SteadyClock.nowMs() + TIMEOUT_MS;
+        while (fleet.sum(Client::received) < expected && SteadyClock.nowMs() < deadlineMs) {
             Thread.sleep(20);
         }
         long received = fleet.sum(Client::received);

@@ -8,6 +8,7 @@ import io.tailrace.client.internal.net.Brokers;
 import io.tailrace.client.internal.net.Connections.Use;
 import io.tailrace.client.internal.records.PackedRecords;
 import io.tailrace.client.internal.runtime.Retries;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;
@@ -189,7 +190,7 @@ public final class Fetcher {
 
     /** Handles a partition that the metadata lacks. It may be new, so the stream fails only after a timeout. */
     private void handleMissing(PartitionCursor cursor, int partitions) {
-        long nowMs = System.currentTimeMillis();
+        long nowMs = SteadyClock.nowMs();
         if (cursor.missingSinceMs == 0) {
             cursor.missingSinceMs = nowMs;
         }

@@ -10,6 +10,7 @@ import io.tailrace.client.internal.produce.PartitionQueue.Identity;
 import io.tailrace.client.internal.records.RawRecords;
 import io.tailrace.client.internal.runtime.Bridge;
 import io.tailrace.client.internal.runtime.Retries;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -206,7 +207,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
 
     @Override
     public List<Reading> reading() {
-        long nowMs = System.currentTimeMillis();
+        long nowMs = SteadyClock.nowMs();
         return owned.entrySet().stream()
                 .map(mine -> new Reading(
                         Optional.of(settings.group()),

@@ -2,6 +2,7 @@
 package io.tailrace.client.internal.consume;
 
 import io.tailrace.client.internal.runtime.Retries;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -72,7 +73,7 @@ final class PeriodicCommits {
                 log.warn("group {} does not store the offsets of this member: {}", group, lastRefusal);
             }
         });
-        long nowMs = System.currentTimeMillis();
+        long nowMs = SteadyClock.nowMs();
         ledgers.get().forEach((partition, ledger) -> {
             if (ledger.isStuck(nowMs, STUCK_MS)) {
                 log.warn(

@@ -4,6 +4,7 @@ package io.tailrace.client.internal.net;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.internal.runtime.VertxInternals;
 import io.tailrace.client.internal.runtime.VertxInternals.Requests;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -235,7 +236,7 @@ public final class Connection {
         held.clear();
         DisconnectException failure = disconnected();
         if (!hasServed && !inFlight.isEmpty()) {
-            contact.failed(broker, failure, System.currentTimeMillis());
+            contact.failed(broker, failure, SteadyClock.nowMs());
         }
         while (!inFlight.isEmpty()) {
             Pending left = inFlight.remove();

@@ -4,6 +4,7 @@ package io.tailrace.client.internal.net;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.internal.runtime.Retries;
 import io.tailrace.client.internal.runtime.VertxInternals;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.NetClient;
@@ -120,7 +121,7 @@ public final class Connections {
         if (known != null) {
             return known;
         }
-        KafkaException misconfigured = contact.verdict(System.currentTimeMillis());
+        KafkaException misconfigured = contact.verdict(SteadyClock.nowMs());
         if (misconfigured != null) {
             return Future.failedFuture(misconfigured);
         }
@@ -155,7 +156,7 @@ public final class Connections {
                 .onFailure(failure -> {
                     open.remove(key, connecting);
                     if (Retries.isRetriable(failure)) {
-                        contact.failed(address.toString(), failure, System.currentTimeMillis());
+                        contact.failed(address.toString(), failure, SteadyClock.nowMs());
                     }
                     if (end == null && unreachable.add(address)) {
                         log.warn("cannot reach {}: {}", address, failure.toString());

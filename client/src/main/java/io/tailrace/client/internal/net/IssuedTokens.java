@@ -4,6 +4,7 @@ package io.tailrace.client.internal.net;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tailrace.client.internal.runtime.VertxInternals;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -35,7 +36,9 @@ public final class IssuedTokens implements Tokens {
     private final String secret;
     private final String scope;
     private @Nullable Future<String> current;
-    private long freshUntilMs;
+    private long freshMs;
+    private long issuedSteadyMs;
+    private long issuedWallMs;
 
     /** @param scope empty for the service's default scope */
     public IssuedTokens(URI issuer, String client, String secret, String scope) {
@@ -50,12 +53,17 @@ public final class IssuedTokens implements Tokens {
 
     @Override
     public synchronized Future<String> next(VertxInternals vertx, Context own) {
-        if (current == null || current.failed() || current.succeeded() && System.currentTimeMillis() > freshUntilMs) {
+        if (current == null || current.failed() || current.succeeded() && ageMs() > freshMs) {
             current = ask(vertx);
         }
         Promise<String> token = Promise.promise();
         current.onComplete(done -> own.runOnContext(back -> token.handle(done)));
         return token.future();
+    }
+
+    /** The wall clock may be set back, and the steady clock may stop while the machine sleeps, so the larger age counts. */
+    private long ageMs() {
+        return Math.max(SteadyClock.nowMs() - issuedSteadyMs, System.currentTimeMillis() - issuedWallMs);
     }
 
     private Future<String> ask(VertxInternals vertx) {
@@ -85,7 +93,9 @@ public final class IssuedTokens implements Tokens {
         long seconds = response.getValue("expires_in") instanceof String text
                 ? Long.parseLong(text.strip())
                 : response.getLong("expires_in", 0L);
-        freshUntilMs = System.currentTimeMillis() + seconds * 800;
+        freshMs = seconds * 800;
+        issuedSteadyMs = SteadyClock.nowMs();
+        issuedWallMs = System.currentTimeMillis();
         return token;
     }
 

@@ -8,6 +8,7 @@ import io.tailrace.client.internal.net.Connections;
 import io.tailrace.client.internal.net.Lifecycle;
 import io.tailrace.client.internal.produce.PartitionQueue.Batch;
 import io.tailrace.client.internal.runtime.Retries;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -320,8 +321,8 @@ public final class Writer implements Lifecycle.Part {
         Map<Integer, Map<PartitionQueue, Batch>> byLeader = new HashMap<>();
         Map<Integer, Integer> bytes = new HashMap<>();
         for (PartitionQueue queue : mine) {
-            Batch batch = queue.next(
-                    System.currentTimeMillis() + options.deliveryTimeout().toMillis());
+            Batch batch =
+                    queue.next(SteadyClock.nowMs() + options.deliveryTimeout().toMillis());
             fail(queue.takeCancelled(), CANCELLED);
             if (batch == null) {
                 if (queue.isIdle()) {
@@ -331,7 +332,7 @@ public final class Writer implements Lifecycle.Part {
             }
             stickyPartitions.remove(queue.partition().topic(), queue.partition().partition());
             Integer leader = brokers.leader(queue.partition());
-            if (System.currentTimeMillis() > batch.deadlineMs()) {
+            if (SteadyClock.nowMs() > batch.deadlineMs()) {
                 lose(queue, new TimeoutException("not confirmed in time by the leader of " + queue.partition()));
             } else if (leader == null) {
                 queue.again();

@@ -16,6 +16,7 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.AccessEvent;
 import io.tailrace.gateway.log.LogShards;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.ArrayDeque;
@@ -227,7 +228,7 @@ public final class AuditLog {
         Append append = new Append(
                 Append.Origin.GATEWAY,
                 ACKS_ALL,
-                System.currentTimeMillis() + TIMEOUT_MS,
+                SteadyClock.nowMs() + TIMEOUT_MS,
                 List.of(new Append.Part(
                         key,
                         ANY_EPOCH,

@@ -9,6 +9,7 @@ import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.LongPoll;
 import io.tailrace.broker.request.RequestContext;
 import io.tailrace.cluster.bus.ApiCall;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.eventbus.MessageConsumer;
@@ -93,7 +94,7 @@ public final class ApiCallVerticle extends VerticleBase {
                 "",
                 remote(call.host()),
                 NO_ADDRESS,
-                System.currentTimeMillis(),
+                SteadyClock.nowMs(),
                 context,
                 new LongPoll());
         return Future.succeededFuture()

@@ -22,6 +22,7 @@ import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.protocol.BackupProtocol;
 import io.tailrace.protocol.record.RecordBatchView;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -181,7 +182,7 @@ record TopicFilling(BackupDependencies services, FolderCache folders, Deadlines 
             Append append = new Append(
                     Append.Origin.MIRROR,
                     ACKS_ALL,
-                    System.currentTimeMillis() + APPEND_TIMEOUT_MS,
+                    SteadyClock.nowMs() + APPEND_TIMEOUT_MS,
                     List.of(new Append.Part(partition, leaderEpoch, batches.slice())));
             Errors error = ask(partition, append).results().getFirst().error();
             if (error != Errors.KAFKA_STORAGE_ERROR || !isTiered || waitedMs >= MAX_SPACE_WAIT_MS) {

@@ -14,6 +14,7 @@ import io.tailrace.cluster.coordinator.CoordinatorEvent;
 import io.tailrace.cluster.coordinator.CoordinatorRecordCodec;
 import io.tailrace.log.LogRead;
 import io.tailrace.log.LogSlice;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
@@ -72,7 +73,7 @@ record CoordinatorLoader(
         }
         Read read = new Read(
                 Isolation.READ_UNCOMMITTED,
-                System.currentTimeMillis() + WAIT_MS,
+                SteadyClock.nowMs() + WAIT_MS,
                 new ReadGate(1),
                 new ByteBudget(PART_BYTES),
                 List.of(new Read.Part(partition, offset, PART_BYTES, leaderEpoch, -1)));

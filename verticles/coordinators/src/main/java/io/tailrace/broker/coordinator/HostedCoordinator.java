@@ -3,13 +3,13 @@ package io.tailrace.broker.coordinator;
 
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.BusException;
-import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.coordinator.CoordinatorEffect;
 import io.tailrace.cluster.coordinator.CoordinatorEvent;
 import io.tailrace.cluster.coordinator.CoordinatorRecordCodec;
 import io.tailrace.cluster.coordinator.PartitionCoordinator;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import java.util.ArrayDeque;
@@ -174,7 +174,7 @@ public final class HostedCoordinator<Q, A, F> {
         Append request = new Append(
                 Append.Origin.COORDINATOR,
                 (short) -1,
-                System.currentTimeMillis() + APPEND_TIMEOUT_MS,
+                SteadyClock.nowMs() + APPEND_TIMEOUT_MS,
                 List.of(new Append.Part(partition, append.leaderEpoch(), CoordinatorBatches.encode(append.batch()))));
         Bus bus = dependencies.bus();
         bus.ask(bus.shardOf(partition), request).onComplete(reply -> {

@@ -2,9 +2,9 @@
 package io.tailrace.broker.coordinator;
 
 import io.tailrace.broker.nodes.StateMemory;
-import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.cluster.coordinator.Growth;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.protocol.time.SteadyClock;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

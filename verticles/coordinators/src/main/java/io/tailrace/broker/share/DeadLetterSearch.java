@@ -8,6 +8,7 @@ import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.util.HashSet;
@@ -75,7 +76,7 @@ final class DeadLetterSearch {
         }
         Read read = new Read(
                 Isolation.READ_UNCOMMITTED,
-                System.currentTimeMillis() + WAIT_MS,
+                SteadyClock.nowMs() + WAIT_MS,
                 new ReadGate(1),
                 new ByteBudget(READ_BYTES),
                 List.of(new Read.Part(letters, from, READ_BYTES, -1, -1)));

@@ -15,6 +15,7 @@ import io.tailrace.cluster.share.DeadLetterRange;
 import io.tailrace.cluster.share.SavedShare;
 import io.tailrace.cluster.share.ShareKey;
 import io.tailrace.cluster.share.SharePartition;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Optional;
@@ -250,7 +251,7 @@ final class DeadLetters {
         Append append = new Append(
                 Append.Origin.GATEWAY,
                 ACKS_ALL,
-                System.currentTimeMillis() + TIMEOUT_MS,
+                SteadyClock.nowMs() + TIMEOUT_MS,
                 List.of(new Append.Part(open.to, -1, records.buffer())));
         return services.deadLetters()
                 .log()

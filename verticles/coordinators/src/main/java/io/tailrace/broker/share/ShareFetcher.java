@@ -6,6 +6,7 @@ import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ShareCall;
 import io.tailrace.cluster.bus.ShareCall.Handout;
 import io.tailrace.cluster.share.ShareLimits;
+import io.tailrace.protocol.time.SteadyClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -114,7 +115,7 @@ final class ShareFetcher {
                 next++;
             }
         }
-        if (!handouts.isEmpty() || ended || System.currentTimeMillis() >= fetch.deadlineMs()) {
+        if (!handouts.isEmpty() || ended || SteadyClock.nowMs() >= fetch.deadlineMs()) {
             finish();
         } else if (wokenMeanwhile) {
             wokenMeanwhile = false;
@@ -129,7 +130,7 @@ final class ShareFetcher {
     private void armDeadline() {
         if (timerId < 0) {
             timerId = services.vertx()
-                    .setTimer(Math.max(1, fetch.deadlineMs() - System.currentTimeMillis()), late -> onDeadline());
+                    .setTimer(Math.max(1, fetch.deadlineMs() - SteadyClock.nowMs()), late -> onDeadline());
         }
     }
 
@@ -163,7 +164,7 @@ final class ShareFetcher {
     /** Waits for {@code min.bytes}. Returns false if the fetch must continue now. */
     private boolean waitsForMore() {
         if (shares.stream().anyMatch(share -> share.failure() != Errors.NONE)
-                || System.currentTimeMillis() >= fetch.deadlineMs()) {
+                || SteadyClock.nowMs() >= fetch.deadlineMs()) {
             return false;
         }
         armDeadline();

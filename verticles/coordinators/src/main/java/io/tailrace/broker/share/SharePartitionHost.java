@@ -2,7 +2,6 @@
 package io.tailrace.broker.share;
 
 import io.tailrace.broker.bus.BusException;
-import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.LeaderClaim;
@@ -18,6 +17,7 @@ import io.tailrace.cluster.share.SavedShare;
 import io.tailrace.cluster.share.ShareKey;
 import io.tailrace.cluster.share.ShareLimits;
 import io.tailrace.cluster.share.SharePartition;
+import io.tailrace.protocol.time.SteadyClock;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -365,7 +365,7 @@ final class SharePartitionHost {
         watching = gate;
         Read read = new Read(
                 services.isolation(key.groupId()),
-                System.currentTimeMillis() + WATCH_MS,
+                SteadyClock.nowMs() + WATCH_MS,
                 gate,
                 new ByteBudget(1),
                 List.of(new Read.Part(partition, seenTo, 1, leaderEpoch, -1)));

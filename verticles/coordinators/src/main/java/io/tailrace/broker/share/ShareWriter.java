@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.share;
 
-import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.cluster.share.SavedShare;
 import io.tailrace.cluster.share.SharePartition;
 import io.tailrace.cluster.share.ShareStateAnswer;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;

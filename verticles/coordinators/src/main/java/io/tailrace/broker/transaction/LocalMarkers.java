@@ -13,6 +13,7 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.log.producer.TransactionTerms;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -69,8 +70,7 @@ public final class LocalMarkers {
         }
         if (!split.shards().isEmpty()) {
             written.add(split.ask(
-                    parts -> new Append(
-                            Append.Origin.COORDINATOR, ACKS_ALL, System.currentTimeMillis() + TIMEOUT_MS, parts),
+                    parts -> new Append(Append.Origin.COORDINATOR, ACKS_ALL, SteadyClock.nowMs() + TIMEOUT_MS, parts),
                     Append.Reply::results,
                     (recipient, appended) -> recipient.onResult().accept(appended.error()),
                     (recipient, error) -> recipient.onResult().accept(error)));

@@ -4,6 +4,7 @@ package io.tailrace.broker.net;
 import io.netty.channel.Channel;
 import io.tailrace.broker.request.ApiRegistry;
 import io.tailrace.cluster.access.AddressQuotas;
+import io.tailrace.protocol.time.SteadyClock;
 import java.net.InetSocketAddress;
 import java.util.EnumSet;
 import java.util.Set;
@@ -130,7 +131,7 @@ final class ConnectionServices {
     }
 
     private boolean mayLog() {
-        if (!lines.allows(System.currentTimeMillis())) {
+        if (!lines.allows(SteadyClock.nowMs())) {
             return false;
         }
         long suppressed = lines.takeSuppressed();

@@ -3,6 +3,7 @@ package io.tailrace.broker.net;
 
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -119,7 +120,7 @@ final class LoopConnections {
     }
 
     private void sweep() {
-        long nowMs = System.currentTimeMillis();
+        long nowMs = SteadyClock.nowMs();
         boolean passes = ++sweeps % passes(services.config().connections().idleMs()) != 0;
         List<ClientConnection> due = new ArrayList<>(); // a copy, because a sweep may close connections
         for (ClientConnection connection : connections) {

@@ -4,6 +4,7 @@ package io.tailrace.broker.net;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.stream.ChunkedWriteHandler;
+import io.tailrace.protocol.time.SteadyClock;
 import java.net.InetSocketAddress;
 
 /** The parts of a {@link ClientConnection} that exist once it has a channel. */
@@ -46,7 +47,7 @@ record OpenConnection(
                         services.deps().memory().responses(),
                         isBare,
                         onDrained),
-                new ConnectionClock(services.config().connections(), System.currentTimeMillis()),
+                new ConnectionClock(services.config().connections(), SteadyClock.nowMs()),
                 new HangUpWatch(channel.channel()));
     }
 

@@ -11,6 +11,7 @@ import io.tailrace.protocol.MalformedFrameException;
 import io.tailrace.protocol.NoRoomException;
 import io.tailrace.protocol.RequestBody;
 import io.tailrace.protocol.RequestHead;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import org.apache.kafka.common.errors.PolicyViolationException;
@@ -90,7 +91,7 @@ final class RequestDispatcher {
     private InFlightRequest begin(RequestHead head, ByteBuf frame, ConnectionState connection) {
         return new InFlightRequest(
                 head,
-                connection.contextOf(head, listener, System.currentTimeMillis(), context),
+                connection.contextOf(head, listener, SteadyClock.nowMs(), context),
                 frame.readableBytes(),
                 System.nanoTime());
     }

@@ -13,7 +13,7 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
  * @param clientId as sent; empty if null
  * @param clientSoftwareName from ApiVersions v3+, else {@code "unknown"}
  * @param dialled the local address that the client connected to
- * @param receivedMs when the whole request had arrived, milliseconds since the epoch
+ * @param receivedMs when the whole request had arrived, on the steady clock
  * @param context the Vert.x context of the connection
  * @param longPoll signals a waiting handler to respond now
  */

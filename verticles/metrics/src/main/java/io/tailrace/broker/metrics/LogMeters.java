@@ -10,7 +10,7 @@ import io.tailrace.broker.log.LogMetrics;
 import io.tailrace.broker.log.OverloadMonitor;
 import io.tailrace.broker.log.OverloadMonitor.Cause;
 import io.tailrace.broker.log.OverloadMonitor.Overload;
-import io.tailrace.broker.time.SteadyClock;
+import io.tailrace.protocol.time.SteadyClock;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Optional;

@@ -16,6 +16,7 @@ import io.tailrace.broker.group.GroupLags;
 import io.tailrace.broker.nodes.StateMemory;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
@@ -70,10 +71,9 @@ public final class Scrape {
 
     /** Returns the metrics text. It fails only if the node stops. */
     public synchronized Future<String> text() {
-        long nowMs = System.currentTimeMillis();
+        long nowMs = SteadyClock.nowMs();
         Future<String> known = newest;
-        // A clock that was set back must not keep a sample fresh forever.
-        if (known != null && !known.failed() && nowMs >= takenMs && nowMs - takenMs < FRESH_MS) {
+        if (known != null && !known.failed() && nowMs - takenMs < FRESH_MS) {
             return known;
         }
         takenMs = nowMs;
@@ -90,7 +90,7 @@ public final class Scrape {
                 .compose(sampled -> vertx.executeBlocking(() -> {
                     bindOnce();
                     state.update(shards.result(), behind.result());
-                    return registry.scrape() + clients.text(System.currentTimeMillis());
+                    return registry.scrape() + clients.text(SteadyClock.nowMs());
                 }));
     }
 

@@ -8,6 +8,7 @@ import io.tailrace.cluster.bus.AlignMirrored.BatchIdentity;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.log.epoch.EpochEnd;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import java.util.Collection;
 import java.util.function.ToLongFunction;
@@ -134,7 +135,7 @@ final class CopiedPartition {
     }
 
     void fail(String reason) {
-        failingSinceMs = failure.isEmpty() ? System.currentTimeMillis() : failingSinceMs;
+        failingSinceMs = failure.isEmpty() ? SteadyClock.nowMs() : failingSinceMs;
         failure = reason;
         isLocated = false;
     }
@@ -147,7 +148,7 @@ final class CopiedPartition {
     }
 
     boolean hasFailedFor(long ms) {
-        return isHalted() || (!failure.isEmpty() && System.currentTimeMillis() - failingSinceMs >= ms);
+        return isHalted() || (!failure.isEmpty() && SteadyClock.nowMs() - failingSinceMs >= ms);
     }
 
     /** Returns why the partition cannot be copied, or an empty string while copying works. */

@@ -5,6 +5,7 @@ import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MirrorChange;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
@@ -98,7 +99,7 @@ final class MirrorCommands {
     }
 
     private Future<List<String>> switchTopics(MirrorCommand.Switch command) {
-        long deadlineMs = System.currentTimeMillis() + TIMEOUT_MS;
+        long deadlineMs = SteadyClock.nowMs() + TIMEOUT_MS;
         Supplier<Future<List<String>>> work = () -> {
             requireCopies(command.topics());
             return new MirrorSwitch(vertx, own, mirror.get(), command, deadlineMs).run();

@@ -6,6 +6,7 @@ import io.tailrace.broker.mirror.SwitchMachine.Effect;
 import io.tailrace.broker.mirror.SwitchMachine.Event;
 import io.tailrace.cluster.metadata.MirrorChange;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -67,7 +68,7 @@ final class MirrorSwitch {
                 Future<?> due = it.delayMs() > 0 ? vertx.timer(it.delayMs()) : Future.succeededFuture();
                 due.compose(now -> step(it.state()))
                         .otherwise(MirrorSwitch::failed)
-                        .map(event -> machine.on(event, System.currentTimeMillis()))
+                        .map(event -> machine.on(event, SteadyClock.nowMs()))
                         .onComplete(this::apply, report::fail);
             }
             case Effect.Succeed it -> report.complete(MirrorNotes.fit(withNotes(it.report())));

@@ -9,6 +9,7 @@ import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.ProducerIdRanges;
 import io.tailrace.log.epoch.EpochEnd;
 import io.tailrace.protocol.record.RecordBatchView;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
@@ -285,7 +286,7 @@ final class SourceFetcher {
                         Map.entry(it, some));
             }
         });
-        long deadlineMs = System.currentTimeMillis() + REPLICATION_TIMEOUT_MS;
+        long deadlineMs = SteadyClock.nowMs() + REPLICATION_TIMEOUT_MS;
         return split.ask(
                 parts -> new Append(Append.Origin.MIRROR, ACKS_ALL, deadlineMs, parts),
                 Append.Reply::results,

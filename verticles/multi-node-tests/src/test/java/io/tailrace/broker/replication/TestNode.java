@@ -32,6 +32,7 @@ import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.config.ConfigSchema;
 import io.tailrace.log.LogDirectories;
 import io.tailrace.log.LogSlice;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.ByteBuffer;
@@ -189,7 +190,7 @@ final class TestNode implements AutoCloseable {
         Append append = new Append(
                 Append.Origin.CLIENT,
                 (short) -1,
-                System.currentTimeMillis() + timeoutMs,
+                SteadyClock.nowMs() + timeoutMs,
                 List.of(new Append.Part(partition, -1, records.buffer())));
         return ask(partition, append).results().get(0);
     }
@@ -197,7 +198,7 @@ final class TestNode implements AutoCloseable {
     /** Appends one record with acks=1, and returns at once. */
     Future<Append.Reply> send(PartitionKey partition, int bytes) {
         ByteBuffer records = MemoryRecords.withRecords(
-                        Compression.NONE, new SimpleRecord(System.currentTimeMillis(), new byte[bytes]))
+                        Compression.NONE, new SimpleRecord(SteadyClock.nowMs(), new byte[bytes]))
                 .buffer();
         Append append = new Append(
                 Append.Origin.CLIENT, (short) 1, Long.MAX_VALUE, List.of(new Append.Part(partition, -1, records)), 1);
@@ -223,7 +224,7 @@ final class TestNode implements AutoCloseable {
 
     /** Deletes what is below the offset. */
     Future<DeleteRecords.Reply> delete(PartitionKey partition, long beforeOffset, long timeoutMs) {
-        long deadlineMs = System.currentTimeMillis() + timeoutMs;
+        long deadlineMs = SteadyClock.nowMs() + timeoutMs;
         return bus.ask(
                 bus.shardOf(partition),
                 new DeleteRecords(deadlineMs, List.of(new DeleteRecords.Part(partition, beforeOffset))));
@@ -278,7 +279,7 @@ final class TestNode implements AutoCloseable {
 
     /** Waits for the first record of a partition. */
     Future<Read.Reply> poll(PartitionKey partition, long timeoutMs) {
-        long deadlineMs = System.currentTimeMillis() + timeoutMs;
+        long deadlineMs = SteadyClock.nowMs() + timeoutMs;
         return bus.ask(bus.shardOf(partition), read(partition, 0, false, deadlineMs));
     }
 

@@ -38,7 +38,8 @@ final class RoleLogin implements S3Login.Source {
         if (lease == null || !now.isBefore(lease.end())) {
             lease = role.lease(http);
             asked = now;
-        } else if (now.isAfter(lease.end().minus(MARGIN)) && now.isAfter(asked.plus(PAUSE))) {
+        } else if (now.isAfter(lease.end().minus(MARGIN))
+                && Duration.between(asked, now).abs().compareTo(PAUSE) > 0) {
             try {
                 lease = role.lease(http);
             } catch (IOException failed) {

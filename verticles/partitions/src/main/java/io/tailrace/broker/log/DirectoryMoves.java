@@ -6,6 +6,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.log.CopyTicket;
 import io.tailrace.log.LogMoves;
 import io.tailrace.log.disk.StorageException;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
@@ -106,7 +107,7 @@ final class DirectoryMoves {
             // copied.
             return;
         }
-        long nowMs = System.currentTimeMillis();
+        long nowMs = SteadyClock.nowMs();
         long openAtMs = deps.movePace().openAtMs(deps.metadata().image(), nowMs);
         if (openAtMs > nowMs) {
             schedule(openAtMs - nowMs);
@@ -132,7 +133,7 @@ final class DirectoryMoves {
                         false)
                 .onComplete(done -> {
                     copying = false;
-                    deps.movePace().took(ticket.bytes(), System.currentTimeMillis());
+                    deps.movePace().took(ticket.bytes(), SteadyClock.nowMs());
                     if (!stopping) {
                         moves().copied(ticket);
                         step();

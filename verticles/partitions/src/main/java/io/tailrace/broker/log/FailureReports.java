@@ -7,6 +7,7 @@ import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest.FailedReplica;
 import io.tailrace.cluster.metadata.ControllerRequest.ReportFailedReplicas;
 import io.tailrace.log.PartitionLog;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +44,7 @@ final class FailureReports {
 
     /** Checks for failed replicas, and reports them if there are any. */
     void check(HostedPartitions partitions) {
-        long nowMs = System.currentTimeMillis();
+        long nowMs = SteadyClock.nowMs();
         long brokerEpoch = partitions.brokerEpoch();
         if (inFlight || brokerEpoch < 0) {
             return;

@@ -8,6 +8,7 @@ import io.tailrace.log.ShardLog;
 import io.tailrace.log.SyncTicket;
 import io.tailrace.log.TurnEnd;
 import io.tailrace.log.disk.StorageException;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -178,7 +179,7 @@ final class GroupCommit {
             if (done.succeeded()) {
                 shardLog.onSynced(ticket);
             } else {
-                onFailed(ticket, done.cause(), System.currentTimeMillis());
+                onFailed(ticket, done.cause(), SteadyClock.nowMs());
             }
             completeIdle();
         });
@@ -224,7 +225,7 @@ final class GroupCommit {
             SyncTicket ticket, @Nullable Throwable failure, List<HostedPartition> covered, Runnable afterSync) {
         syncing = false;
         endedNanos = System.nanoTime();
-        long nowMs = System.currentTimeMillis();
+        long nowMs = SteadyClock.nowMs();
         if (failure == null) {
             shardLog.onSynced(ticket);
         } else {

@@ -9,6 +9,7 @@ import io.tailrace.log.PartitionLog;
 import io.tailrace.log.ProducerMemory;
 import io.tailrace.log.RemovalTicket;
 import io.tailrace.log.disk.StorageException;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -94,7 +95,7 @@ final class Housekeeping {
             loading = true;
             coldReads.beforeTrim(partitions.shardLog().toBeTrimmed(), () -> {
                 loading = false;
-                partitions.shardLog().tick(System.currentTimeMillis());
+                partitions.shardLog().tick(SteadyClock.nowMs());
             });
         }
         reportProducers(nowMs);
@@ -119,7 +120,7 @@ final class Housekeeping {
                             + " {} ms or more. Their retries can be stored twice. Reuse producers, or raise TAILRACE_HEAP",
                     producers.maxSize(),
                     evicted,
-                    Math.max(0, nowMs - producers.lastCutoffMs()));
+                    Math.max(0, SteadyClock.toSystemMs(nowMs) - producers.lastCutoffMs()));
         }
     }
 
@@ -135,12 +136,12 @@ final class Housekeeping {
                             },
                             false)
                     .onFailure(failure -> LOG.warn("could not remove a deleted file; the next start will", failure))
-                    .onComplete(done -> remove(System.currentTimeMillis()));
+                    .onComplete(done -> remove(SteadyClock.nowMs()));
         }
     }
 
     private void step(Context shard) {
-        long nowMs = System.currentTimeMillis();
+        long nowMs = SteadyClock.nowMs();
         busy = !stopping && work(nowMs);
         if (busy) {
             shard.runOnContext(again -> step(shard));

@@ -6,6 +6,7 @@ import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.replication.LeaderEffect;
 import io.tailrace.cluster.replication.LeaderEvent;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -125,7 +126,7 @@ final class IsrProposals {
         leaders.step(
                 proposal.partition,
                 new LeaderEvent.AlterIsrAnswered<>(wanted.leaderEpoch(), wanted.partitionEpoch(), error),
-                System.currentTimeMillis());
+                SteadyClock.nowMs());
     }
 
     private static Errors error(ControllerReply reply, int index) {

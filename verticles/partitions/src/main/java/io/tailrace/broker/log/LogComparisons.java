@@ -2,7 +2,6 @@
 package io.tailrace.broker.log;
 
 import io.tailrace.broker.nodes.NodeChannel;
-import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.cluster.bus.CompareLogs;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
@@ -14,6 +13,7 @@ import io.tailrace.cluster.metadata.ControllerRequest.ReportFailedReplicas;
 import io.tailrace.cluster.replication.ReplicaSet;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.disk.StorageException;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;

@@ -15,6 +15,7 @@ import io.tailrace.log.PartitionLog;
 import io.tailrace.log.TimestampedOffset;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.producer.TransactionTerms;
+import io.tailrace.protocol.time.SteadyClock;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -225,7 +226,11 @@ final class Lookups {
         long guard = part.producerId() < 0
                 ? TransactionTerms.NO_GUARD
                 : log.producers()
-                        .beginVerification(part.producerId(), part.producerEpoch(), part.baseSequence(), nowMs);
+                        .beginVerification(
+                                part.producerId(),
+                                part.producerEpoch(),
+                                part.baseSequence(),
+                                SteadyClock.toSystemMs(nowMs));
         return new BeginVerification.Start(Errors.NONE, guard);
     }
 

@@ -32,6 +32,7 @@ import io.tailrace.cluster.replication.FollowerWindow;
 import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.LogConfig;
 import io.tailrace.log.ShardLog;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
@@ -69,6 +70,7 @@ public final class PartitionLogVerticle extends VerticleBase {
     private @Nullable MessageConsumer<Call<LogRequest<?>>> consumer;
     private @Nullable MessageConsumer<?> otherNodes;
     private LogComparisons comparisons;
+    private ShardLog shardLog;
     private DeadlineWheel deadlines;
     private Reads reads;
     private ParkedReads parked;
@@ -116,12 +118,12 @@ public final class PartitionLogVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        long nowMs = System.currentTimeMillis();
+        long nowMs = SteadyClock.nowMs();
         LogConfig defaults =
                 TopicConfigs.logConfig(deps.layers().apply(deps.metadata().image()), Map.of());
         int shards = deps.bus().shardCount();
         helpers = new SyncHelpers(shard);
-        ShardLog shardLog = ShardLog.open(
+        shardLog = ShardLog.open(
                 deps.directories(),
                 rules.config(shard),
                 id -> PartitionKey.shard(id.topic(), id.partition(), shards) == shard,
@@ -140,12 +142,12 @@ public final class PartitionLogVerticle extends VerticleBase {
         coldReads = new ColdReads(context, replies, reader, recent, loader, remote, new ColdReads.Shard() {
             @Override
             public @Nullable HostedPartition find(PartitionKey partition) {
-                return partitions.find(partition, System.currentTimeMillis());
+                return partitions.find(partition, readClocks());
             }
 
             @Override
             public void endTurn() {
-                PartitionLogVerticle.this.endTurn(System.currentTimeMillis());
+                PartitionLogVerticle.this.endTurn(readClocks());
             }
         });
         parked = new ParkedReads(replies, deadlines, coldReads, rules.followersServe());
@@ -162,8 +164,8 @@ public final class PartitionLogVerticle extends VerticleBase {
                 rules.nodeId(),
                 deps,
                 replicas,
-                (partition, set) -> partitions.leadAfterComparison(partition, set, System.currentTimeMillis()),
-                () -> endTurn(System.currentTimeMillis()));
+                (partition, set) -> partitions.leadAfterComparison(partition, set, readClocks()),
+                () -> endTurn(readClocks()));
         partitions = new HostedPartitions(shard, rules, deps, shardLog, leaders, followers, parked, comparisons);
         backPressure = new BackPressure(windows, leaders, partitions, deps.meters());
         cleanables = new Cleanables(partitions);
@@ -183,9 +185,9 @@ public final class PartitionLogVerticle extends VerticleBase {
         moves = new DirectoryMoves(vertx, partitions, deps, this::idleTurn);
         recent.tick(nowMs);
         tickId = Metronome.setPeriodic(vertx, Housekeeping.CLEAN_UP_MS, () -> {
-            housekeeping.tick(context, System.currentTimeMillis());
-            partitions.tick(System.currentTimeMillis());
-            recent.tick(System.currentTimeMillis());
+            housekeeping.tick(context, readClocks());
+            partitions.tick(readClocks());
+            recent.tick(readClocks());
             deps.meters().tick();
             idleTurn();
             moves.step();
@@ -196,13 +198,20 @@ public final class PartitionLogVerticle extends VerticleBase {
                 context.runOnContext(applied -> scheduleImage());
             }
         });
-        partitions.onImage(nowMs);
+        partitions.onImage(readClocks());
         idleTurn();
         consumer = deps.bus().serveLog(shard, this::enqueue);
         if (shard == 0) {
             otherNodes = replicas.serve(rules.nodeId(), request -> ComparedLogs.askShards(deps.bus(), request));
         }
         return consumer.completion();
+    }
+
+    /** Returns the time of the steady clock, and passes the wall clock to the logs, which need it for timestamps. */
+    private long readClocks() {
+        long nowMs = SteadyClock.nowMs();
+        shardLog.setWallClockAhead(System.currentTimeMillis() - nowMs);
+        return nowMs;
     }
 
     /** Reports an offline log to the controller at once, so that another node becomes its leader. */
@@ -236,8 +245,8 @@ public final class PartitionLogVerticle extends VerticleBase {
             context.runOnContext(scheduled -> {
                 imageScheduled = false;
                 if (!stopping) {
-                    partitions.onImage(System.currentTimeMillis());
-                    endTurn(System.currentTimeMillis());
+                    partitions.onImage(readClocks());
+                    endTurn(readClocks());
                 }
             });
         }
@@ -250,7 +259,7 @@ public final class PartitionLogVerticle extends VerticleBase {
             // until the running sync ends, which schedules another turn.
             return;
         }
-        long nowMs = System.currentTimeMillis();
+        long nowMs = readClocks();
         // Apply the newest metadata first: the API handlers that sent these requests may have seen a newer image than
         // this shard.
         partitions.onImage(nowMs);
@@ -300,7 +309,7 @@ public final class PartitionLogVerticle extends VerticleBase {
             case Read read -> reads.onRead(call, read, partitions, nowMs);
             case ReleaseRead release -> parked.onRelease(call, release);
             case ListOffsets list ->
-                coldReads.beforeSearch(call, list, () -> offsets.onListOffsets(call, list, System.currentTimeMillis()));
+                coldReads.beforeSearch(call, list, () -> offsets.onListOffsets(call, list, readClocks()));
             case FindEpochEnds end -> replies.reply(call, lookups.epochEnd(end, nowMs));
             case CompareLogs compare -> replies.reply(call, ComparedLogs.compare(compare, partitions));
             case DeleteRecords delete -> deletions.onDelete(call, delete, partitions, nowMs);
@@ -336,7 +345,7 @@ public final class PartitionLogVerticle extends VerticleBase {
         leaders.answerUnacknowledged();
         followers.answer(partitions, nowMs);
         deletions.check();
-        proposals.flush(leaders, partitions.brokerEpoch(), () -> endTurn(System.currentTimeMillis()));
+        proposals.flush(leaders, partitions.brokerEpoch(), () -> endTurn(readClocks()));
 
         // 3. Send the replies, and set the timer for the requests that still wait.
         replies.flush();
@@ -349,7 +358,7 @@ public final class PartitionLogVerticle extends VerticleBase {
     }
 
     private void afterSync() {
-        endTurn(System.currentTimeMillis());
+        endTurn(readClocks());
         scheduleRemaining();
     }
 
@@ -358,7 +367,7 @@ public final class PartitionLogVerticle extends VerticleBase {
      * left unsynced.
      */
     private void idleTurn() {
-        long nowMs = System.currentTimeMillis();
+        long nowMs = readClocks();
         commit.endIdleTurn(nowMs, this::afterSync);
         endTurn(nowMs);
     }
@@ -372,9 +381,9 @@ public final class PartitionLogVerticle extends VerticleBase {
             vertx.cancelTimer(alarmId);
         }
         alarmMs = dueMs;
-        alarmId = vertx.setTimer(Math.max(1, dueMs - System.currentTimeMillis()), rang -> {
+        alarmId = vertx.setTimer(Math.max(1, dueMs - readClocks()), rang -> {
             alarmMs = Long.MAX_VALUE;
-            long nowMs = System.currentTimeMillis();
+            long nowMs = readClocks();
             deadlines.advance(nowMs);
             endTurn(nowMs);
         });
@@ -406,11 +415,11 @@ public final class PartitionLogVerticle extends VerticleBase {
         return Future.all(silent, otherNodes == null ? silent : otherNodes.unregister())
                 .compose(unregistered -> {
                     turn();
-                    backPressure.flush(System.currentTimeMillis());
-                    endTurn(System.currentTimeMillis());
+                    backPressure.flush(readClocks());
+                    endTurn(readClocks());
                     // apply the newest metadata, to delete the logs of just deleted topics
-                    partitions.onImage(System.currentTimeMillis());
-                    endTurn(System.currentTimeMillis());
+                    partitions.onImage(readClocks());
+                    endTurn(readClocks());
                     return commit.idle();
                 })
                 .compose(synced -> {

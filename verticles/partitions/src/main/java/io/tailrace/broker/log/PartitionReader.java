@@ -12,6 +12,7 @@ import io.tailrace.log.ShardLog;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.epoch.EpochEnd;
 import io.tailrace.log.txn.AbortedTransaction;
+import io.tailrace.protocol.time.SteadyClock;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
@@ -293,8 +294,7 @@ final class PartitionReader {
             return partition.atEnd(request);
         }
         if (request.follower() != null) {
-            windows.sent(
-                    partition.leader(), request.follower().nodeId(), records.sizeBytes(), System.currentTimeMillis());
+            windows.sent(partition.leader(), request.follower().nodeId(), records.sizeBytes(), SteadyClock.nowMs());
         }
         if (isolation != Isolation.LOG_END) { // only followers read to the log end; they are not counted as clients
             partition.countFetched(records.endOffset() - part.fetchOffset(), records.sizeBytes());

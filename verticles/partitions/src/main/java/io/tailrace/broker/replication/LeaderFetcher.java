@@ -8,6 +8,7 @@ import io.tailrace.cluster.bus.ReplicaMessage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.replication.CopySession;
 import io.tailrace.cluster.replication.FollowerWindow;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.ByteBuffer;
@@ -144,7 +145,7 @@ final class LeaderFetcher {
         for (int shard = 0; shard < shardCount; shard++) {
             turns.add(deps.bus()
                     .ask(shard, new FollowerTurn(leaderId, byShard.get(shard), unanswered, pipelined))
-                    .otherwise(lost -> new FollowerTurn.Reply(List.of(), System.currentTimeMillis() + MAX_WAIT_MS, 0)));
+                    .otherwise(lost -> new FollowerTurn.Reply(List.of(), SteadyClock.nowMs() + MAX_WAIT_MS, 0)));
         }
         // Once all shards have replied, they have written or rejected their records, so the response's buffer can be
         // released.
@@ -172,7 +173,7 @@ final class LeaderFetcher {
             retryAtMs = Math.min(retryAtMs, reply.retryAtMs());
             hasParked |= reply.parked() > 0;
         }
-        long nowMs = System.currentTimeMillis();
+        long nowMs = SteadyClock.nowMs();
         pace.follow(deps.metadata().image(), nowMs);
         List<FollowerTurn.Position> selected = pieces.select(positions, nowMs);
         retryAtMs = Math.min(retryAtMs, pieces.dueAtMs(nowMs));
@@ -211,7 +212,7 @@ final class LeaderFetcher {
     private void sleep(long untilMs) {
         state = State.ASLEEP;
         if (untilMs != Long.MAX_VALUE) {
-            timerId = vertx.setTimer(Math.max(1, untilMs - System.currentTimeMillis()), timer -> {
+            timerId = vertx.setTimer(Math.max(1, untilMs - SteadyClock.nowMs()), timer -> {
                 timerId = -1;
                 wakeUp();
             });
@@ -231,7 +232,7 @@ final class LeaderFetcher {
         List<FollowerTurn.Position> positions = pieces.isUnderWay() ? toAsk : order.of(toAsk);
         // If the fetcher was woken up while it collected positions, a shard may have partitions that this fetch lacks.
         // The leader must then respond at once, so that the next fetch can include them.
-        long untilRetryMs = wokenUp ? 1 : Math.max(1, retryAtMs - System.currentTimeMillis());
+        long untilRetryMs = wokenUp ? 1 : Math.max(1, retryAtMs - SteadyClock.nowMs());
         wokenUp = false;
         int waitMs = (int) Math.min(waitMs(positions), untilRetryMs);
         ReplicaMessage.Fetch request = new ReplicaMessage.Fetch(
@@ -239,7 +240,7 @@ final class LeaderFetcher {
                 deps.brokerEpoch(),
                 waitMs,
                 pieces.isUnderWay() ? pieces.maxBytes() : pace.maxResponseBytes(positions),
-                session.next(System.currentTimeMillis()),
+                session.next(SteadyClock.nowMs()),
                 positions.stream()
                         .map(it -> new ReplicaMessage.Part(
                                 it.partition().topicId(),
@@ -259,7 +260,7 @@ final class LeaderFetcher {
             } else {
                 LOG.debug("leader={}: no answer: {}", leaderId, done.cause().toString());
             }
-            long nowMs = System.currentTimeMillis();
+            long nowMs = SteadyClock.nowMs();
             pace.passed(positions, answers, nowMs);
             order.answered(answers);
             pieces.answered(answers);

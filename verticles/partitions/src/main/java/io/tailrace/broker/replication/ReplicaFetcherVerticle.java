@@ -2,6 +2,7 @@
 package io.tailrace.broker.replication;
 
 import io.tailrace.cluster.replication.LeaderChanges;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import java.util.HashMap;
@@ -25,7 +26,7 @@ public final class ReplicaFetcherVerticle extends VerticleBase {
         this.deps = deps;
         this.leaderChanges = new LeaderChanges(deps.nodeId());
         this.pace = new CopyPace(
-                deps.nodeId(), deps.recopyBytesPerSecond(), deps.moveBytesPerSecond(), System.currentTimeMillis());
+                deps.nodeId(), deps.recopyBytesPerSecond(), deps.moveBytesPerSecond(), SteadyClock.nowMs());
     }
 
     @Override

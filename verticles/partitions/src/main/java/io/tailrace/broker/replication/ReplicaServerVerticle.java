@@ -15,6 +15,7 @@ import io.tailrace.cluster.replication.FetchAnswer;
 import io.tailrace.cluster.replication.FetchPosition;
 import io.tailrace.cluster.replication.ReplicationThrottle;
 import io.tailrace.log.epoch.EpochEnd;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.WorkerExecutor;
@@ -79,7 +80,7 @@ public final class ReplicaServerVerticle extends VerticleBase {
 
     private Future<ReplicaTransport.Answer> onFetch(ReplicaMessage.Fetch fetch) {
         ClusterImage image = deps.metadata().image();
-        long nowMs = System.currentTimeMillis();
+        long nowMs = SteadyClock.nowMs();
         throttle.follow(image, nowMs);
         boolean[] throttled = throttled(fetch, image);
         long openAtMs = throttle.openAtMs(nowMs);
@@ -160,7 +161,7 @@ public final class ReplicaServerVerticle extends VerticleBase {
                             .isPresent();
             bytes += counts ? size : 0;
         }
-        throttle.passed(bytes, System.currentTimeMillis());
+        throttle.passed(bytes, SteadyClock.nowMs());
     }
 
     private static void ask(

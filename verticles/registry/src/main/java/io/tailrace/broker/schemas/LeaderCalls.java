@@ -8,6 +8,7 @@ import io.tailrace.broker.time.Retry;
 import io.tailrace.cluster.bus.Addresses;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.protocol.time.SteadyClock;
 import io.tailrace.schemas.registry.RegistryError;
 import io.tailrace.schemas.registry.RegistryRecord;
 import io.tailrace.schemas.registry.RegistryRequest;
@@ -56,7 +57,7 @@ final class LeaderCalls {
     Future<WriteOutcome> send(RegistryRequest request, long deadlineMs) {
         return Retry.until(
                 deps.vertx(),
-                Deadline.after(deadlineMs - System.currentTimeMillis()),
+                Deadline.after(deadlineMs - SteadyClock.nowMs()),
                 BACKOFF,
                 outcome -> outcome.succeeded() && outcome.result().mayRetry(),
                 retries -> attempt(request));

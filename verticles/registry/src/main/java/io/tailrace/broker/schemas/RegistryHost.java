@@ -4,6 +4,7 @@ package io.tailrace.broker.schemas;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.protocol.time.SteadyClock;
 import io.tailrace.schemas.registry.RegistryError;
 import io.tailrace.schemas.registry.RegistryRecord;
 import io.tailrace.schemas.registry.RegistryRequest;
@@ -63,7 +64,7 @@ final class RegistryHost {
      * include the change.
      */
     Future<RegistryResponse> write(RegistryRequest request) {
-        long deadlineMs = System.currentTimeMillis() + WRITE_TIMEOUT_MS;
+        long deadlineMs = SteadyClock.nowMs() + WRITE_TIMEOUT_MS;
         return deps.topics()
                 .find(RegistryRecord.TOPIC)
                 .map(topic -> usable(topic.orElseThrow(() -> RegistryError.NO_LEADER.because(

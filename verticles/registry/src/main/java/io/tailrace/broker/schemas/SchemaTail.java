@@ -6,6 +6,7 @@ import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
+import io.tailrace.protocol.time.SteadyClock;
 import io.tailrace.schemas.registry.RegistryError;
 import io.tailrace.schemas.registry.RegistryException;
 import io.tailrace.schemas.registry.RegistryRecord;
@@ -103,7 +104,7 @@ final class SchemaTail {
         }
         Read read = new Read(
                 Isolation.READ_COMMITTED,
-                isLoaded ? System.currentTimeMillis() + READ_WAIT_MS : 0,
+                isLoaded ? SteadyClock.nowMs() + READ_WAIT_MS : 0,
                 new ReadGate(1),
                 new ByteBudget(READ_BYTES),
                 List.of(new Read.Part(partition, offset, READ_BYTES, ANY_EPOCH, ANY_EPOCH)));

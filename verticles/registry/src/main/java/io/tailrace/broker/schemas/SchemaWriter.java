@@ -6,6 +6,7 @@ import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.LogRequest;
+import io.tailrace.protocol.time.SteadyClock;
 import io.tailrace.schemas.registry.RegistryDecision;
 import io.tailrace.schemas.registry.RegistryError;
 import io.tailrace.schemas.registry.RegistryException;
@@ -64,7 +65,7 @@ final class SchemaWriter {
      * only by a bug.
      */
     Future<WriteOutcome> write(RegistryRequest request) {
-        Change change = new Change(request, System.currentTimeMillis() + TIMEOUT_MS, Promise.promise());
+        Change change = new Change(request, SteadyClock.nowMs() + TIMEOUT_MS, Promise.promise());
         if (waitingBytes + change.sizeBytes() > MAX_WAITING_BYTES) {
             return Future.succeededFuture(
                     WriteOutcome.failed(RegistryError.BUSY, "Too many changes wait; retry in a moment", false));
@@ -108,7 +109,7 @@ final class SchemaWriter {
     }
 
     private Future<WriteOutcome> decide(Change change, int leaderEpoch, ListOffsets.Result end) {
-        long leftMs = change.deadlineMs() - System.currentTimeMillis();
+        long leftMs = change.deadlineMs() - SteadyClock.nowMs();
         if (end.error() != Errors.NONE) {
             return Future.succeededFuture(WriteOutcome.failed(
                     RegistryError.NO_LEADER,

@@ -27,6 +27,7 @@ import io.tailrace.cluster.bus.ReleaseRead;
 import io.tailrace.cluster.bus.ShareCall;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.log.LogSlice;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.ThreadingModel;
@@ -134,7 +135,7 @@ public final class NodeCallVerticle extends VerticleBase {
         Read.Part part = new Read.Part(call.partition(), call.offset(), maxBytes, ANY_EPOCH, call.lastFetchedEpoch());
         Read read = new Read(
                 Isolation.READ_COMMITTED,
-                System.currentTimeMillis() + call.waitMs(),
+                SteadyClock.nowMs() + call.waitMs(),
                 gate,
                 new ByteBudget(maxBytes),
                 List.of(part));
@@ -194,7 +195,7 @@ public final class NodeCallVerticle extends VerticleBase {
         Append append = new Append(
                 Append.Origin.GATEWAY,
                 ACKS_ALL,
-                System.currentTimeMillis() + call.waitMs(),
+                SteadyClock.nowMs() + call.waitMs(),
                 List.of(new Append.Part(call.partition(), ANY_EPOCH, call.batch())));
         return bus.ask(bus.shardOf(call.partition()), append)
                 .map(reply -> reply.results().get(0))

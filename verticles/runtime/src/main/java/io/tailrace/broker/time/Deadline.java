@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.time;
 
+import io.tailrace.protocol.time.SteadyClock;
+
 /** A point in time of the {@link SteadyClock} at which an operation gives up. */
 public record Deadline(long atMs) {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The monotonic clock, deadlines, retries, aligned timers and worker threads. */
+/** Deadlines, retries, aligned timers and worker threads. */
 @NullMarked
 package io.tailrace.broker.time;
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiered;
 
-import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.RemoteImage;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.Optional;

@@ -2,7 +2,6 @@
 package io.tailrace.broker.tiered;
 
 import io.tailrace.broker.bus.BusException;
-import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.cluster.bus.DescribeSegments;
 import io.tailrace.cluster.bus.FoundCorrupt;
 import io.tailrace.cluster.bus.LogRequest;
@@ -17,6 +16,7 @@ import io.tailrace.cluster.metadata.RemoteSpan;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.retention.RetainedSegment;
 import io.tailrace.protocol.TieringReport;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.List;

@@ -2,9 +2,9 @@
 package io.tailrace.broker.tiered;
 
 import io.tailrace.broker.store.Deadlines;
-import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.protocol.TieringReport.Totals;
+import io.tailrace.protocol.time.SteadyClock;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;

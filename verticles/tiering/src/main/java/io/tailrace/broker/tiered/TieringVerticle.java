@@ -3,7 +3,6 @@ package io.tailrace.broker.tiered;
 
 import io.tailrace.broker.tiered.LedPartition.Transfer;
 import io.tailrace.broker.time.Metronome;
-import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.config.RemoteStorageConfig;
@@ -12,6 +11,7 @@ import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.protocol.TieringReport;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.admin;
 
+import io.tailrace.protocol.time.SteadyClock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -69,7 +70,7 @@ public final class LagHistory {
     private boolean isCalm;
 
     public LagHistory() {
-        this(System::currentTimeMillis);
+        this(SteadyClock::nowMs);
     }
 
     LagHistory(LongSupplier clock) {
@@ -117,7 +118,7 @@ public final class LagHistory {
     synchronized boolean isDue() {
         long nowMs = clock.getAsLong();
         long sinceMs = nowMs - sampledMs;
-        if (sinceMs >= 0 && sinceMs < pauseMs(nowMs - lookedMs < ATTENTION_MS)) {
+        if (sinceMs < pauseMs(nowMs - lookedMs < ATTENTION_MS)) {
             return false;
         }
         sampledMs = nowMs;

@@ -7,6 +7,7 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.gateway.log.LogShards;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.List;
@@ -95,10 +96,9 @@ final class PartitionStats {
     }
 
     Future<Sample> sample() {
-        long nowMs = System.currentTimeMillis();
+        long nowMs = SteadyClock.nowMs();
         Future<Sample> known = newest;
-        // Also treat the cached sample as stale if the clock was set back, or it could stay cached for a long time.
-        boolean fresh = known != null && nowMs >= takenMs && nowMs - takenMs < FRESH_MS && !known.failed();
+        boolean fresh = known != null && nowMs - takenMs < FRESH_MS && !known.failed();
         if (known != null && fresh) {
             return known;
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.admin;
 
+import io.tailrace.protocol.time.SteadyClock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -42,16 +43,16 @@ public final class Traffic {
         this.totals = totals;
         this.overload = overload;
         this.last = totals.get();
-        this.lastMs = System.currentTimeMillis();
+        this.lastMs = SteadyClock.nowMs();
     }
 
     /** Adds a point. Call it every {@link #INTERVAL_MS}. */
     public synchronized void tick() {
-        long nowMs = System.currentTimeMillis();
+        long nowMs = SteadyClock.nowMs();
         Totals now = totals.get();
         double seconds = Math.max(1, nowMs - lastMs) / 1000.0;
         points.addLast(new Point(
-                nowMs,
+                System.currentTimeMillis(),
                 (now.bytesIn() - last.bytesIn()) / seconds,
                 (now.bytesOut() - last.bytesOut()) / seconds,
                 (now.requests() - last.requests()) / seconds,

@@ -2,6 +2,7 @@
 package io.tailrace.gateway.group;
 
 import io.tailrace.gateway.session.Position;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -110,7 +111,7 @@ public final class GatewayMember {
         if (!running) {
             running = true;
             for (MemberEvent first = events.poll(); first != null; first = events.poll()) {
-                machine.step(first, System.currentTimeMillis()).forEach(this::obey);
+                machine.step(first, SteadyClock.nowMs()).forEach(this::obey);
             }
             running = false;
         }

@@ -15,6 +15,7 @@ import io.tailrace.log.keys.KeyHits;
 import io.tailrace.log.keys.KeyIndex;
 import io.tailrace.log.keys.KeyQuery;
 import io.tailrace.log.keys.OpenRuns;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.ThreadingModel;
@@ -178,7 +179,7 @@ public final class KeyIndexes {
         try {
             Follower follower = open.computeIfAbsent(partition, Follower::new);
             if (followTimer == NO_TIMER) {
-                followTimer = context.setPeriodic(FOLLOW_MS, due -> follow(System.currentTimeMillis()));
+                followTimer = context.setPeriodic(FOLLOW_MS, due -> follow(SteadyClock.nowMs()));
             }
             return follower;
         } catch (StorageException e) {
@@ -316,7 +317,7 @@ public final class KeyIndexes {
         }
 
         void submit(Request request, long maxWaitMs) {
-            usedMs = System.currentTimeMillis();
+            usedMs = SteadyClock.nowMs();
             // A blocked index is retried by the periodic catch-up, so that requests do not wait for each failing
             // attempt.
             if (covers(request.query()) || failures.isBlocked(partition)) {
@@ -339,7 +340,7 @@ public final class KeyIndexes {
         void catchUp() {
             if (!isReading) {
                 isReading = true;
-                catchUpStartMs = System.currentTimeMillis();
+                catchUpStartMs = SteadyClock.nowMs();
                 behind.add(this);
                 // In a later task, so that the requests that are already queued share the read.
                 context.runOnContext(later -> readOn());

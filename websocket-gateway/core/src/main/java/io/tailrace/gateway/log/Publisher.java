@@ -7,6 +7,7 @@ import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.NewRecord;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -170,7 +171,7 @@ public final class Publisher {
     }
 
     private Future<Append.Result> append(PartitionKey key, MemoryRecords batch) {
-        long deadlineMs = System.currentTimeMillis() + TIMEOUT_MS;
+        long deadlineMs = SteadyClock.nowMs() + TIMEOUT_MS;
         Append append = new Append(
                 Append.Origin.GATEWAY, ACKS_ALL, deadlineMs, List.of(new Append.Part(key, ANY_EPOCH, batch.buffer())));
         return logs.ask(key, append).map(reply -> reply.results().get(0));

@@ -13,6 +13,7 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.kafka.KafkaApis;
 import io.tailrace.gateway.session.NewRecord;
 import io.tailrace.gateway.session.Position;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
@@ -205,7 +206,7 @@ public final class Revocations {
             follow(); // start following again if the topic has been recreated meanwhile
             return;
         }
-        long deadlineMs = isLoaded ? System.currentTimeMillis() + READ_WAIT_MS : 0;
+        long deadlineMs = isLoaded ? SteadyClock.nowMs() + READ_WAIT_MS : 0;
         LogReads.ask(logs, partition, at, new ReadGate(1), deadlineMs, READ_BYTES)
                 .compose(result -> context.executeBlocking(() -> apply(result, at), false))
                 .onSuccess(next -> read(partition, next))

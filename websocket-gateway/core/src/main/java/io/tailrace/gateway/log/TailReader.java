@@ -12,6 +12,7 @@ import io.tailrace.gateway.session.SubscriptionMachine;
 import io.tailrace.gateway.wire.Interests;
 import io.tailrace.gateway.wire.SharedDecoder.Pass;
 import io.tailrace.gateway.wire.View;
+import io.tailrace.protocol.time.SteadyClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -209,7 +210,7 @@ final class TailReader {
         }
         gate = new ReadGate(1);
         reading = true;
-        LogReads.ask(home.logs(), partition, at, gate, System.currentTimeMillis() + WAIT_MS, READ_BYTES)
+        LogReads.ask(home.logs(), partition, at, gate, SteadyClock.nowMs() + WAIT_MS, READ_BYTES)
                 .onSuccess(this::found)
                 .onFailure(this::failed);
     }

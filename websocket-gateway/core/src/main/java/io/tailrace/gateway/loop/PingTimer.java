@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.loop;
 
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -58,7 +59,7 @@ public final class PingTimer {
     public void add(Pulsed connection) {
         size += round(connection).add(connection) ? 1 : 0;
         if (timer == NO_TIMER) {
-            timer = vertx.setPeriodic(tickMs, due -> tick(System.currentTimeMillis()));
+            timer = vertx.setPeriodic(tickMs, due -> tick(SteadyClock.nowMs()));
         }
     }
 

@@ -4,6 +4,7 @@ package io.tailrace.gateway.presence;
 import io.tailrace.cluster.bus.Addresses;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -267,7 +268,7 @@ public final class Presence implements Shareable {
         beats = false;
         meetPeers();
         links.values().forEach(PeerLink::beat);
-        long nowMs = System.currentTimeMillis();
+        long nowMs = SteadyClock.nowMs();
         Map.copyOf(peers).forEach((node, peer) -> {
             if (nowMs - peer.heardMs() > SILENCE_MS) {
                 forget(node);
@@ -343,7 +344,7 @@ public final class Presence implements Shareable {
         JsonObject report = message.body();
         int node = report.getInteger("from");
         boolean understood = peers.computeIfAbsent(node, it -> new PeerMembers(attendance, node))
-                .hear(report, System.currentTimeMillis());
+                .hear(report, SteadyClock.nowMs());
         publish();
         message.reply(understood);
     }

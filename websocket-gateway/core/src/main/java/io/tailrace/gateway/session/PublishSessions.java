@@ -63,7 +63,7 @@ public final class PublishSessions {
      * @return empty if the node has reached its limit of sessions
      */
     public synchronized Optional<Entered> enter(String owner, ClientFrame.Session named, long nowMs) {
-        if (nowMs - sweptMs > SWEEP_MS || nowMs < sweptMs) {
+        if (nowMs - sweptMs > SWEEP_MS) {
             sweep(nowMs);
         }
         String key = owner + '\n' + named.id();

@@ -16,6 +16,7 @@ import io.tailrace.gateway.session.SubscriptionEffect;
 import io.tailrace.gateway.session.SubscriptionEvent;
 import io.tailrace.gateway.session.SubscriptionMachine;
 import io.tailrace.gateway.wire.View;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.buffer.Buffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -257,7 +258,7 @@ public final class SubscriptionHost implements TailMember {
         }
         running = true;
         for (SubscriptionEvent<Buffer> next = event; next != null; next = nextEvent()) {
-            List<SubscriptionEffect<Buffer>> effects = machine.step(next, System.currentTimeMillis());
+            List<SubscriptionEffect<Buffer>> effects = machine.step(next, SteadyClock.nowMs());
             for (int i = 0; i < effects.size(); i++) {
                 obey(effects.get(i));
             }

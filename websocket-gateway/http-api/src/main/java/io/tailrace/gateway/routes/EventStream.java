@@ -227,7 +227,7 @@ final class EventStream implements Outlet, Pulsed {
 
     @Override
     public void pingTimer(long nowMs) {
-        if (visitor.isOver(nowMs)) {
+        if (visitor.isOver(System.currentTimeMillis())) {
             drain(0); // The token has expired. End the stream; the client gets the error when it reconnects.
         } else if (!isFull()) {
             write(COMMENT);

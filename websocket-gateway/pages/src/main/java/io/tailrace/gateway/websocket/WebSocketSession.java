@@ -18,6 +18,7 @@ import io.tailrace.gateway.session.ServerFrame;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.gateway.wire.BinaryFrames;
 import io.tailrace.gateway.wire.ClientFrames;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -82,7 +83,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
 
     private boolean greeted;
     private boolean readingPaused;
-    private long lastReceivedMs = System.currentTimeMillis();
+    private long lastReceivedMs = SteadyClock.nowMs();
     private final long sinceMs = lastReceivedMs;
 
     /**
@@ -167,7 +168,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
 
     @Override
     public void onPong(ByteBuf content) {
-        lastReceivedMs = System.currentTimeMillis();
+        lastReceivedMs = SteadyClock.nowMs();
         if (publishing != null && content.readableBytes() == Long.BYTES) {
             publishing.hear(new PublishEvent.Heard(content.getLong(content.readerIndex())));
         }
@@ -192,7 +193,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         if (socket.isClosed() && shared.authenticator().isRevoked(visitor)) {
             return;
         }
-        lastReceivedMs = System.currentTimeMillis();
+        lastReceivedMs = SteadyClock.nowMs();
         if (held != null) {
             held.add(parser);
             return;
@@ -364,7 +365,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         greeted = true;
         visitor = hello.name().map(visitor::named).orElse(visitor);
         Optional<PublishSessions.Entered> entered =
-                named.flatMap(it -> shared.sessions().enter(visitor.identity(), it, System.currentTimeMillis()));
+                named.flatMap(it -> shared.sessions().enter(visitor.identity(), it, SteadyClock.nowMs()));
         answer(new ServerFrame.Welcome(
                 Integer.toHexString(System.identityHashCode(this)),
                 shared.nodeId(),
@@ -458,7 +459,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     public void pingTimer(long nowMs) {
         if (nowMs - lastReceivedMs > SILENCE_MS || (!greeted && nowMs - sinceMs > HELLO_MS)) {
             socket.close(FrameSocket.GOING_AWAY, "nothing was heard");
-        } else if (visitor.isOver(nowMs)) {
+        } else if (visitor.isOver(System.currentTimeMillis())) {
             turnAway("the token has expired; send hello with a new one before that");
         } else {
             // A failed ping needs no handling: the socket closes itself, or the timeout above closes it later.

@@ -3,6 +3,7 @@ package io.tailrace.broker.api.produce;
 
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.log.producer.RefusedBatches;
+import io.tailrace.protocol.time.SteadyClock;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -36,7 +37,7 @@ final class EarlyRejections {
                     FirstBatch.producerEpoch(records),
                     FirstBatch.baseSequence(records),
                     error,
-                    System.currentTimeMillis());
+                    SteadyClock.nowMs());
             empty = false;
         }
     }
@@ -54,7 +55,7 @@ final class EarlyRejections {
         short epoch = FirstBatch.producerEpoch(records);
         int sequence = FirstBatch.baseSequence(records);
         synchronized (batches) {
-            Errors earlier = batches.earlierError(name, producerId, epoch, sequence, System.currentTimeMillis());
+            Errors earlier = batches.earlierError(name, producerId, epoch, sequence, SteadyClock.nowMs());
             if (earlier == Errors.NONE) {
                 batches.remove(name, producerId, epoch, sequence);
             }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.api.share;
 
+import io.tailrace.protocol.time.SteadyClock;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -23,7 +24,7 @@ final class ShareSession {
     private final Set<Target> targets = new LinkedHashSet<>();
     private final long connectionId;
     private int nextEpoch = 1;
-    private long usedMs = System.currentTimeMillis();
+    private long usedMs = SteadyClock.nowMs();
 
     /**
      * @param connectionId the session ends when this connection closes
@@ -38,7 +39,7 @@ final class ShareSession {
 
     /** Accepts a request if it has the expected epoch. The epoch wraps around to 1, because 0 opens a session. */
     synchronized boolean advance(int epoch) {
-        usedMs = System.currentTimeMillis();
+        usedMs = SteadyClock.nowMs();
         if (epoch != nextEpoch) {
             return false;
         }

@@ -3,6 +3,7 @@ package io.tailrace.broker.api.share;
 
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.cluster.bus.ShareCall;
+import io.tailrace.protocol.time.SteadyClock;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -47,7 +48,7 @@ public final class ShareSessions {
     synchronized @Nullable ShareSession open(String groupId, String memberId, long connectionId) {
         Member member = new Member(groupId, memberId);
         if (sessions.size() >= slots && !sessions.containsKey(member)) {
-            long nowMs = System.currentTimeMillis();
+            long nowMs = SteadyClock.nowMs();
             sessions.values().removeIf(session -> session.isStale(nowMs));
         }
         if (sessions.size() >= slots && !sessions.containsKey(member)) {

@@ -38,7 +38,7 @@ public record CreateDelegationTokenApi(DelegationTokens tokens, Authorizer autho
         if (error != Errors.NONE) {
             return Future.succeededFuture(response(context, error, owner, requester));
         }
-        long nowMs = context.receivedMs();
+        long nowMs = System.currentTimeMillis();
         DelegationToken token = tokens.draft(
                 owner.toString(),
                 requester.toString(),

@@ -39,7 +39,7 @@ public record DescribeDelegationTokenApi(DelegationTokens tokens, Authorizer aut
                 new DescribeDelegationTokenResponseData().setErrorCode(error.code());
         if (error == Errors.NONE) {
             tokens.all().stream()
-                    .filter(token -> token.expiresMs() > context.receivedMs())
+                    .filter(token -> token.expiresMs() > System.currentTimeMillis())
                     .filter(token -> isAskedFor(token, request.owners()) && maySee(context, token))
                     .forEach(token -> response.tokens().add(described(context, token)));
         }

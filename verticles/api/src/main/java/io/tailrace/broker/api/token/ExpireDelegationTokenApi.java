@@ -28,7 +28,7 @@ public record ExpireDelegationTokenApi(DelegationTokens tokens) implements Kafka
         if (error != Errors.NONE) {
             return Future.succeededFuture(response(error, -1));
         }
-        long nowMs = context.receivedMs();
+        long nowMs = System.currentTimeMillis();
         if (request.expiryTimePeriodMs() < 0) {
             return tokens.remove(found.orElseThrow()).map(removed -> response(removed, nowMs));
         }

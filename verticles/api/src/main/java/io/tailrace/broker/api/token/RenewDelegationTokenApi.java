@@ -30,7 +30,7 @@ public record RenewDelegationTokenApi(DelegationTokens tokens) implements KafkaA
         if (error != Errors.NONE) {
             return Future.succeededFuture(response(error, -1));
         }
-        long nowMs = context.receivedMs();
+        long nowMs = System.currentTimeMillis();
         long periodMs = request.renewPeriodMs() < 0 ? tokens.expiryMs() : request.renewPeriodMs();
         DelegationToken renewed = found.orElseThrow().expiring(nowMs + periodMs);
         return tokens.keep(renewed, nowMs).map(kept -> response(kept, renewed.expiresMs()));
@@ -44,7 +44,7 @@ public record RenewDelegationTokenApi(DelegationTokens tokens) implements KafkaA
         if (!token.get().isOf(context.principal().toString())) {
             return Errors.DELEGATION_TOKEN_OWNER_MISMATCH;
         }
-        return token.get().expiresMs() <= context.receivedMs() ? Errors.DELEGATION_TOKEN_EXPIRED : Errors.NONE;
+        return token.get().expiresMs() <= System.currentTimeMillis() ? Errors.DELEGATION_TOKEN_EXPIRED : Errors.NONE;
     }
 
     private static RenewDelegationTokenResponseData response(Errors error, long expiresMs) {

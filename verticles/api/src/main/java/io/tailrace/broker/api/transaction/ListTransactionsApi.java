@@ -60,7 +60,7 @@ public record ListTransactionsApi(TransactionCoordinators transactions, Authoriz
                         || request.producerIdFilters().contains(transaction.producerId()))
                 && (request.durationFilter() < 0
                         || transaction.startMs() >= 0
-                                && context.receivedMs() - transaction.startMs() > request.durationFilter())
+                                && System.currentTimeMillis() - transaction.startMs() > request.durationFilter())
                 && ids.test(transaction.transactionalId())
                 && authorizer.has(
                         context, AclOperation.DESCRIBE, ResourceType.TRANSACTIONAL_ID, transaction.transactionalId());

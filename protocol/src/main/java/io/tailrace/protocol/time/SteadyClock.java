@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.tailrace.broker.time;
+package io.tailrace.protocol.time;
 
 import java.util.concurrent.TimeUnit;
 
 /**
  * A monotonic clock in milliseconds. It starts at the system clock's time and ignores its later steps, so that a step
- * ends no lock, session or timeout. Thread-safe.
+ * ends no lock, session or timeout. Its times are valid only in this process: send or store a duration or a timestamp
+ * instead. Thread-safe.
  */
 public final class SteadyClock {
 
@@ -20,6 +21,6 @@ public final class SteadyClock {
 
     /** Converts a time of this clock to the system clock. */
     public static long toSystemMs(long steadyMs) {
-        return steadyMs + System.currentTimeMillis() - nowMs();
+        return System.currentTimeMillis() - nowMs() + steadyMs;
     }
 }
