@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
-import io.tailrace.broker.conversation.KafkaProcess;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.KafkaCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,7 +50,7 @@ public final class AnyBroker extends StockClients implements AutoCloseable {
         all.addAll(List.of(settings));
         try {
             int port = FreePorts.inARow(2);
-            KafkaProcess kafka = KafkaProcess.start(dir.resolve("kafka"), port, port + 1, all.toArray(new String[0]));
+            KafkaCluster kafka = KafkaCluster.single(dir.resolve("kafka"), port, port + 1, all.toArray(new String[0]));
             return new AnyBroker("127.0.0.1:" + port, kafka);
         } catch (IOException | InterruptedException e) {
             throw new AssertionError(e);

@@ -3,6 +3,7 @@ package io.tailrace.broker;
 
 import static io.tailrace.support.Eventually.await;
 
+import io.tailrace.support.Command;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
 import java.io.IOException;
@@ -105,13 +106,7 @@ public final class ClusterProcesses implements AutoCloseable {
             }
         });
         Files.createDirectories(dir);
-        running.put(
-                node,
-                new ProcessBuilder(command)
-                        .redirectErrorStream(true)
-                        .redirectOutput(
-                                ProcessBuilder.Redirect.appendTo(output(node).toFile()))
-                        .start());
+        running.put(node, Command.of(command).startAppending(output(node)));
     }
 
     /** Where the node keeps what it has. */
@@ -180,18 +175,14 @@ public final class ClusterProcesses implements AutoCloseable {
         for (int node = 1; node <= places.size(); node++) {
             Process process = running.get(node);
             if (process != null && process.isAlive()) {
-                new ProcessBuilder(
-                                Path.of(System.getProperty("java.home"), "bin", "jcmd")
-                                        .toString(),
+                Command.of(
+                                Command.jdkTool("jcmd"),
                                 Long.toString(process.pid()),
                                 "GC.heap_dump",
                                 dir.resolve("heap" + node + ".hprof")
                                         .toAbsolutePath()
                                         .toString())
-                        .redirectErrorStream(true)
-                        .redirectOutput(
-                                ProcessBuilder.Redirect.appendTo(output(node).toFile()))
-                        .start()
+                        .startAppending(output(node))
                         .onExit()
                         .orTimeout(60, TimeUnit.SECONDS)
                         .join();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import io.tailrace.support.Command;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -115,10 +116,7 @@ public final class NodeJvm {
         command.addAll(QUICK_START);
         command.addAll(List.of(flag, "-cp", jar.toString(), MAIN, "warm-up"));
         Path log = jar.resolveSibling("tests-archive.log");
-        Process recording = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
-                .start();
+        Process recording = Command.of(command).start(log);
         if (!recording.waitFor(PATIENCE_S, TimeUnit.SECONDS)) {
             recording.destroyForcibly().waitFor();
         } else if (recording.exitValue() == 0) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import io.tailrace.support.Command;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -73,10 +74,7 @@ public final class NodeProcess implements AutoCloseable {
             command.add("-o");
             command.add(settings[i] + "=" + settings[i + 1]);
         }
-        ProcessBuilder node =
-                new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
-        node.environment().putAll(MEMORY);
-        return node.start();
+        return Command.of(command).env(MEMORY).start(output);
     }
 
     private static int awaitPort(Process process, Path output) throws IOException, InterruptedException {

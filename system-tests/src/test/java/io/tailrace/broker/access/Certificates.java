@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.access;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
+import io.tailrace.support.Command;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -91,8 +89,6 @@ public final class Certificates {
                 "PKCS12",
                 "-storepass",
                 PASSWORD));
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as(output).isZero();
+        Command.of(command).run().assertSuccess();
     }
 }

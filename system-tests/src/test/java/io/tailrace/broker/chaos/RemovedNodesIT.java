@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
 import java.net.http.HttpResponse;
@@ -133,10 +134,7 @@ class RemovedNodesIT {
         command.addAll(List.of(arguments));
         command.addAll(List.of("-s", cluster.address(1)));
         Path output = dir.resolve("command");
-        Process process = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(output.toFile())
-                .start();
+        Process process = Command.of(command).start(output);
         try {
             assertThat(process.waitFor(120, TimeUnit.SECONDS))
                     .as(cluster.outputs())

@@ -3,6 +3,7 @@ package io.tailrace.broker.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.support.Command;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,10 +26,7 @@ final class SaramaLag implements AutoCloseable {
 
     private Process start(String program, String address, String topic) throws IOException {
         Shell.run("go", "build", "-C", "src/test/resources/foreign-clients/go", "-o", program, "./sarama-lag");
-        return new ProcessBuilder(program, address, RollingLoad.GROUP, topic)
-                .redirectErrorStream(true)
-                .redirectOutput(output.toFile())
-                .start();
+        return Command.of(program, address, RollingLoad.GROUP, topic).start(output);
     }
 
     void assertNoErrors() throws IOException {

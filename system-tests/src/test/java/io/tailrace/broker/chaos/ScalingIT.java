@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
 import java.net.URI;
@@ -342,10 +343,7 @@ class ScalingIT {
     private int scale(int nodes) throws Exception {
         List<String> command = new ArrayList<>(NodeJvm.tailrace(NodeJvm.SMALL));
         command.addAll(List.of("scale", Integer.toString(nodes), "-s", cluster.address(1)));
-        Process scaling = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(dir.resolve("scale").toFile())
-                .start();
+        Process scaling = Command.of(command).start(dir.resolve("scale"));
         try {
             await().atMost(patience())
                     .pollInterval(Duration.ofMillis(200))

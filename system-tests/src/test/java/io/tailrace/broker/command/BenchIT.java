@@ -4,6 +4,7 @@ package io.tailrace.broker.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.support.Command;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,13 +26,8 @@ class BenchIT {
         List<String> command = new ArrayList<>(NodeJvm.tailrace(NodeJvm.SMALL));
         command.add("bench");
         command.addAll(List.of(words));
-        Path output = dir.resolve("output");
-        Process bench = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(output.toFile())
-                .start();
-        int code = bench.waitFor();
-        return code + ": " + Files.readString(output);
+        Command.Result result = Command.of(command).run();
+        return result.exitCode() + ": " + result.output();
     }
 
     @Test

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.support.Command;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,14 +36,11 @@ final class PasswordPromptIT {
         words.addAll(List.of("profiles", "set", "prod", "--login", "alice"));
         Path screen = dir.resolve("screen");
         Path config = dir.resolve("config");
-        ProcessBuilder builder = new ProcessBuilder(
+        Process terminal = Command.of(
                         "script", "-qec", words.stream().collect(Collectors.joining("' '", "'", "'")), "/dev/null")
-                .redirectErrorStream(true)
-                .redirectOutput(screen.toFile());
-        builder.environment().put("XDG_CONFIG_HOME", config.toString());
-        builder.environment().remove("TAILRACE_PASSWORD");
-
-        Process terminal = builder.start();
+                .env("XDG_CONFIG_HOME", config.toString())
+                .unset("TAILRACE_PASSWORD")
+                .start(screen);
         try (OutputStream keyboard = terminal.getOutputStream()) {
             await().atMost(TIMEOUT)
                     .until(() -> Files.readString(screen).contains("Password for alice: ") || !terminal.isAlive());

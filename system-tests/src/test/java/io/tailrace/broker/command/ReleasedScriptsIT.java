@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.command;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.support.Command;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Map;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -51,25 +49,13 @@ final class ReleasedScriptsIT {
     @ParameterizedTest
     @ValueSource(strings = {"first", "second"})
     void scriptsOfEarlierReleasesWork(String release) throws Exception {
-        Path output = dir.resolve(release + ".output");
-        ProcessBuilder script = new ProcessBuilder(
-                        "sh", SCRIPTS.resolve(release + ".sh").toAbsolutePath().toString())
-                .directory(Files.createDirectory(dir.resolve(release)).toFile())
-                .redirectErrorStream(true)
-                .redirectOutput(output.toFile());
-        script.environment()
-                .putAll(Map.of(
-                        "PATH",
-                        dir + ":" + System.getenv("PATH"),
-                        "TAILRACE_SERVER",
-                        node.address(),
-                        "HTTP",
-                        "http://localhost:" + node.httpPort()));
-        Process running = script.start();
-        boolean ended = running.waitFor(PATIENCE_S, TimeUnit.SECONDS);
-        running.descendants().forEach(ProcessHandle::destroyForcibly);
-        running.destroyForcibly();
-        assertThat(ended).as(Files.readString(output)).isTrue();
-        assertThat(running.exitValue()).as(Files.readString(output)).isZero();
+        Command.of("sh", SCRIPTS.resolve(release + ".sh").toAbsolutePath().toString())
+                .in(Files.createDirectory(dir.resolve(release)))
+                .env("PATH", dir + ":" + System.getenv("PATH"))
+                .env("TAILRACE_SERVER", node.address())
+                .env("HTTP", "http://localhost:" + node.httpPort())
+                .timeout(Duration.ofSeconds(PATIENCE_S))
+                .run()
+                .assertSuccess();
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.conversation.Recording.Recorded;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.KafkaCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,10 +57,10 @@ final class KafkaPeerIT {
     @Test
     void answersAreKafkas() throws Exception {
         int port = FreePorts.inARow(2);
-        try (KafkaProcess kafka = KafkaProcess.start(dir.resolve("kafka"), port, port + 1);
-                BrokerFixture node = BrokerFixture.start(dir.resolve("node"), KafkaProcess.SHARED_SETTINGS)) {
-            Versions versions = Versions.both(Peer.greet(kafka.port()), Peer.greet(node.port()));
-            try (Talkers withKafka = new Talkers(kafka.port());
+        try (KafkaCluster kafka = KafkaCluster.single(dir.resolve("kafka"), port, port + 1);
+                BrokerFixture node = BrokerFixture.start(dir.resolve("node"), KafkaCluster.SHARED_SETTINGS)) {
+            Versions versions = Versions.both(Peer.greet(kafka.port(1)), Peer.greet(node.port()));
+            try (Talkers withKafka = new Talkers(port);
                     Talkers withNode = new Talkers(node.port())) {
                 Deque<Portion> begun = new ArrayDeque<>();
                 for (Iterator<Long> seeds = seeds().iterator(); seeds.hasNext() || !begun.isEmpty(); ) {
@@ -75,7 +76,7 @@ final class KafkaPeerIT {
             if (Boolean.getBoolean("tailrace.regenerate")) {
                 Files.writeString(
                         RecordedConversationsIT.RECORDING,
-                        shortOne(versions, kafka.port()).text());
+                        shortOne(versions, port).text());
             }
         }
         assertThat(findings.unexplained()).as(findings.toString()).isEmpty();

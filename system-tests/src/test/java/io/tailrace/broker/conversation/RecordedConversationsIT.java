@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.conversation.Recording.Recorded;
+import io.tailrace.support.KafkaCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -31,7 +32,7 @@ final class RecordedConversationsIT {
                 Recording.parse(Files.readString(Path.of(System.getProperty("recording", RECORDING.toString()))));
         List<Recorded> recorded = recording.conversations();
         Findings findings = new Findings();
-        try (BrokerFixture node = BrokerFixture.start(dir, KafkaProcess.SHARED_SETTINGS);
+        try (BrokerFixture node = BrokerFixture.start(dir, KafkaCluster.SHARED_SETTINGS);
                 Talkers talkers = new Talkers(node.port())) {
             Peer.greet(node.port());
             for (int from = 0; from < recorded.size(); from += Talkers.PORTION) {

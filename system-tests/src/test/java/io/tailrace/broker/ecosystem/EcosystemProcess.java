@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.ecosystem;
 
+import io.tailrace.support.Command;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +34,7 @@ final class EcosystemProcess implements AutoCloseable {
             throw new AssertionError(JARS + " is not there: run this test with -Pecosystem");
         }
         List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                Command.jdkTool("java"),
                 "-Xmx256m",
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
@@ -43,13 +44,7 @@ final class EcosystemProcess implements AutoCloseable {
                 program));
         command.addAll(List.of(args));
         Path output = Files.createDirectories(dir).resolve("output");
-        return new EcosystemProcess(
-                new ProcessBuilder(command)
-                        .directory(dir.toFile())
-                        .redirectErrorStream(true)
-                        .redirectOutput(output.toFile())
-                        .start(),
-                output);
+        return new EcosystemProcess(Command.of(command).in(dir).start(output), output);
     }
 
     /** For the message of a failure. */

@@ -3,13 +3,13 @@ package io.tailrace.broker.foreign;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.support.Command;
 import io.tailrace.support.Golden;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,35 +40,24 @@ class BatchFileIT {
     }
 
     private String type(Map<String, String> environment) throws IOException, InterruptedException {
-        Process done = wine("wine", environment, "cmd", "/c", "bin\\windows\\tailrace.bat", "topics");
-        assertThat(done.exitValue()).isOne();
-        return Files.readString(dir.resolve("printed"), StandardCharsets.UTF_8);
+        Command.Result done = wine("wine", environment, "cmd", "/c", "bin\\windows\\tailrace.bat", "topics");
+        assertThat(done.exitCode()).isOne();
+        return done.output();
     }
 
-    private Process wine(String program, Map<String, String> environment, String... words)
+    private Command.Result wine(String program, Map<String, String> environment, String... words)
             throws IOException, InterruptedException {
-        ProcessBuilder builder = new ProcessBuilder(
-                Stream.concat(Stream.of(program), Stream.of(words)).toList());
-        builder.environment().remove("JAVA_HOME");
-        builder.environment().remove("DISPLAY");
-        builder.environment().putAll(environment);
-        builder.environment()
-                .putAll(Map.of(
-                        // It has links to folders of the user's home.
-                        "HOME",
-                        dir.toString(),
-                        "WINEPREFIX",
-                        dir.resolve("wine").toString(),
-                        "WINEDEBUG",
-                        "-all",
-                        // Neither .NET nor a browser, nor entries in menus.
-                        "WINEDLLOVERRIDES",
-                        "mscoree,mshtml,winemenubuilder.exe="));
-        Process process = builder.directory(Golden.REPOSITORY.toFile())
-                .redirectErrorStream(true)
-                .redirectOutput(dir.resolve("printed").toFile())
-                .start();
-        assertThat(process.waitFor(2, TimeUnit.MINUTES)).isTrue();
-        return process;
+        return Command.of(Stream.concat(Stream.of(program), Stream.of(words)).toList())
+                .unset("JAVA_HOME", "DISPLAY")
+                .env(environment)
+                // It has links to folders of the user's home.
+                .env("HOME", dir.toString())
+                .env("WINEPREFIX", dir.resolve("wine").toString())
+                .env("WINEDEBUG", "-all")
+                // Neither .NET nor a browser, nor entries in menus.
+                .env("WINEDLLOVERRIDES", "mscoree,mshtml,winemenubuilder.exe=")
+                .in(Golden.REPOSITORY)
+                .timeout(Duration.ofMinutes(2))
+                .run();
     }
 }

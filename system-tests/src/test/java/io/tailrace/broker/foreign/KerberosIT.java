@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.config.BrokerConfig;
+import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,10 +72,7 @@ final class KerberosIT {
         addPrincipal("carol", "carol");
         addPrincipal("etl/batch", "etl");
         addPrincipal("stranger/batch", "stranger");
-        kdc = new ProcessBuilder(inRealm("krb5kdc", "-n"))
-                .redirectErrorStream(true)
-                .redirectOutput(dir.resolve("kdc.log").toFile())
-                .start();
+        kdc = Command.of(inRealm("krb5kdc", "-n")).start(dir.resolve("kdc.log"));
         await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> run("kinit", "-k", "-t", "alice.keytab", "alice"));
         System.setProperty(KRB5_CONF, dir.resolve("krb5.conf").toString());
         int port = FreePorts.one();

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.records.TroubledTopics;
+import io.tailrace.support.Command;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -37,10 +38,7 @@ final class ProcessWriter implements TroubledTopics.Writer {
         this.topic = topic;
         this.isPromised = isPromised;
         this.output = dir.resolve(topic + ".out");
-        this.process = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(output.toFile())
-                .start();
+        this.process = Command.of(command).start(output);
         this.feeding = CompletableFuture.runAsync(this::feed, task -> new Thread(task).start());
     }
 

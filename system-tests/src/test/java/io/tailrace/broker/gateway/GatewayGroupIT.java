@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.Broker;
 import io.tailrace.broker.config.BrokerConfig;
+import io.tailrace.support.Eventually;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
@@ -160,15 +161,13 @@ final class GatewayGroupIT {
 
             tab.close();
             // Long before the session timeout of 45 s could pass, and without a wall clock: the members say so.
-            while (admin.describeConsumerGroups(List.of("g-closed"))
+            Eventually.until(() -> admin.describeConsumerGroups(List.of("g-closed"))
                             .describedGroups()
                             .get("g-closed")
                             .get()
                             .members()
                             .size()
-                    > 1) {
-                Thread.onSpinWait();
-            }
+                    <= 1);
             assertThat(assigned(other, PARTITIONS - half.size())).hasSize(PARTITIONS - half.size());
         }
     }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.ecosystem.ConnectWorker;
+import io.tailrace.support.KafkaCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,6 +5,7 @@ import static io.tailrace.support.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.support.KafkaCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
-import io.tailrace.broker.conversation.KafkaProcess;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.KafkaCluster;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -23,7 +23,7 @@ final class MirrorOfKafkaIT extends SwitchCases {
                 scram,
                 "listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config",
                 scram);
-        return KafkaProcess.start(
+        return KafkaCluster.single(
                 dir, port, controller, Stream.concat(own, Stream.of(settings)).toArray(String[]::new));
     }
 }

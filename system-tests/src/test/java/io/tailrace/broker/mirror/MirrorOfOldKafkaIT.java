@@ -4,6 +4,7 @@ package io.tailrace.broker.mirror;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -80,7 +81,7 @@ final class MirrorOfOldKafkaIT extends SwitchCases {
     }
 
     private static Process run(Path dir, String program, String settings) throws IOException {
-        return new ProcessBuilder(
+        return Command.of(
                         System.getProperty("tailrace.old.java", "java"),
                         "-Xmx700m",
                         "-XX:TieredStopAtLevel=1",
@@ -89,10 +90,7 @@ final class MirrorOfOldKafkaIT extends SwitchCases {
                         JARS.toAbsolutePath().resolve("*").toString(),
                         program,
                         settings)
-                .directory(dir.toFile())
-                .redirectErrorStream(true)
-                .redirectOutput(
-                        ProcessBuilder.Redirect.appendTo(dir.resolve("output").toFile()))
-                .start();
+                .in(dir)
+                .startAppending(dir.resolve("output"));
     }
 }

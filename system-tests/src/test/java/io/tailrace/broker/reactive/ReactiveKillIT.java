@@ -11,6 +11,7 @@ import io.tailrace.broker.NodeProcess;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.Start;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -189,11 +190,7 @@ class ReactiveKillIT {
         List<String> command = NodeJvm.program(NodeJvm.SMALL, KilledService.class.getName());
         command.addAll(List.of(
                 "127.0.0.1:" + port, "" + number, dir.resolve("notes-" + number).toString()));
-        return new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(
-                        dir.resolve("service-" + number).toFile()))
-                .start();
+        return Command.of(command).startAppending(dir.resolve("service-" + number));
     }
 
     private String output(int number) throws IOException {

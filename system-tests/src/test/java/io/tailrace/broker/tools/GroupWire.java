@@ -2,6 +2,7 @@
 package io.tailrace.broker.tools;
 
 import io.tailrace.broker.net.RawClient;
+import io.tailrace.support.Eventually;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.ToIntFunction;
@@ -80,9 +81,7 @@ final class GroupWire implements AutoCloseable {
 
     /** A coordinator that has just come to be may have to read its partition first. */
     void awaitCoordinator() throws IOException {
-        while (!fetch(null, -1).equals("NONE")) {
-            Thread.onSpinWait();
-        }
+        Eventually.until(() -> fetch(null, -1).equals("NONE"));
     }
 
     // Into a state.
@@ -97,9 +96,7 @@ final class GroupWire implements AutoCloseable {
     /** Another member joins, and waits for this one. */
     void anotherJoins() throws IOException {
         other.send(ApiKeys.JOIN_GROUP, 3, 1, joinRequest("", "consumer", "range"));
-        while (heartbeat(memberId, generation).equals("NONE")) {
-            Thread.onSpinWait();
-        }
+        Eventually.until(() -> !heartbeat(memberId, generation).equals("NONE"));
     }
 
     void joinConsumer() throws IOException {

@@ -3,8 +3,8 @@ package io.tailrace.broker.kafkatools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.support.Command;
 import io.tailrace.support.Golden;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -46,16 +46,13 @@ class BrokerHeapTest {
         for (String file : new String[] {"tailrace", "jvm/common", "jvm/broker"}) {
             Files.copy(Golden.REPOSITORY.resolve("bin").resolve(file), bin.resolve(file));
         }
-        Path jar = Files.createFile(home.resolve("tailrace.jar"));
-        ProcessBuilder launcher =
-                new ProcessBuilder(bin.resolve("tailrace").toString(), "start").redirectErrorStream(true);
-        launcher.environment().put("JAVA_HOME", System.getProperty("java.home"));
-        launcher.environment().put("CACHE_DIRECTORY", jar.toString()); // no folder, so no archive is made
-        launcher.environment().put("TAILRACE_JVM_OPTS", options);
-        launcher.environment().put(variable, value);
-        Process process = launcher.start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as(output).isZero();
-        return output;
+        Files.createFile(home.resolve("tailrace.jar"));
+        return Command.of(bin.resolve("tailrace").toString(), "start")
+                .env("JAVA_HOME", System.getProperty("java.home"))
+                .env("CACHE_DIRECTORY", "/dev/null") // no folder, so no archive is made
+                .env("TAILRACE_JVM_OPTS", options)
+                .env(variable, value)
+                .run()
+                .assertSuccess();
     }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.kafkatools;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.support.Command;
 import io.tailrace.support.Golden;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,7 +36,7 @@ final class ContainerLimitsTest {
     }
 
     @Test
-    void theMemoryLimitBoundsTheCores() throws IOException {
+    void theMemoryLimitBoundsTheCores() throws Exception {
         write("sys/fs/cgroup/memory.max", GIB);
         write("sys/fs/cgroup/cpu.max", "max 100000");
         assertThat(flags()).contains("-Xmx256m", "-XX:MaxDirectMemorySize=384m", "-XX:ActiveProcessorCount=8 ");
@@ -46,7 +46,7 @@ final class ContainerLimitsTest {
     }
 
     @Test
-    void aLowerCpuLimitIsLeftToTheJvm() throws IOException {
+    void aLowerCpuLimitIsLeftToTheJvm() throws Exception {
         write("proc/cgroup", "0::/pod/container");
         write("sys/fs/cgroup/pod/container/memory.max", GIB);
         write("sys/fs/cgroup/pod/cpu.max", "150000 100000");
@@ -55,7 +55,7 @@ final class ContainerLimitsTest {
     }
 
     @Test
-    void limitsOfCgroupVersion1AreRead() throws IOException {
+    void limitsOfCgroupVersion1AreRead() throws Exception {
         write("proc/cgroup", "5:cpuset:/other\n4:cpu,cpuacct:/pod\n3:memory:/pod");
         write("sys/fs/cgroup/memory/memory.limit_in_bytes", GIB);
         write("sys/fs/cgroup/cpu/pod/cpu.cfs_period_us", "100000");
@@ -67,7 +67,7 @@ final class ContainerLimitsTest {
     }
 
     @Test
-    void allCoresAreUsedWithEnoughMemory() throws IOException {
+    void allCoresAreUsedWithEnoughMemory() throws Exception {
         assertThat(flags()).contains("-jar").doesNotContain("ActiveProcessorCount");
 
         write("sys/fs/cgroup/memory.max", Long.toString(12L << 30));
@@ -81,13 +81,12 @@ final class ContainerLimitsTest {
                 Files.writeString(file, text + "\n"), PosixFilePermissions.fromString("rwx------"));
     }
 
-    private String flags() throws IOException {
-        ProcessBuilder launcher =
-                new ProcessBuilder("sh", home.resolve("bin/tailrace").toString(), "start").redirectErrorStream(true);
-        launcher.environment().put("JAVA_HOME", home.toString());
-        launcher.environment().put("PATH", home.resolve("bin") + ":" + System.getenv("PATH"));
-        launcher.environment()
-                .put("CACHE_DIRECTORY", home.resolve("release").toString()); // no folder, so no archive is made
-        return new String(launcher.start().getInputStream().readAllBytes(), UTF_8);
+    private String flags() throws IOException, InterruptedException {
+        return Command.of("sh", home.resolve("bin/tailrace").toString(), "start")
+                .env("JAVA_HOME", home.toString())
+                .env("PATH", home.resolve("bin") + ":" + System.getenv("PATH"))
+                .env("CACHE_DIRECTORY", "/dev/null") // no folder, so no archive is made
+                .run()
+                .output();
     }
 }

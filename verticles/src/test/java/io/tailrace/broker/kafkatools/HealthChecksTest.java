@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.kafkatools;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.support.Command;
 import io.tailrace.support.Golden;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -61,14 +61,12 @@ final class HealthChecksTest {
 
     /** Returns the output, followed by the exit code. */
     private String run(String line) throws Exception {
-        ProcessBuilder shell = new ProcessBuilder("sh", "-c", line + "; echo $?")
-                .directory(dir.toFile())
-                .redirectErrorStream(true);
-        shell.environment()
-                .put(
-                        "PATH",
-                        dir + ":" + Golden.REPOSITORY.resolve("conf/container").toAbsolutePath() + ":"
-                                + System.getenv("PATH"));
-        return new String(shell.start().getInputStream().readAllBytes(), UTF_8).strip();
+        Path scripts = Golden.REPOSITORY.resolve("conf/container").toAbsolutePath();
+        return Command.of("sh", "-c", line + "; echo $?")
+                .in(dir)
+                .env("PATH", dir + ":" + scripts + ":" + System.getenv("PATH"))
+                .run()
+                .output()
+                .strip();
     }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.kafkatools;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.support.Command;
 import io.tailrace.support.Golden;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,12 +76,11 @@ final class JmxFlagsTest {
     }
 
     private String flags(String command, Map<String, String> variables) throws Exception {
-        ProcessBuilder launcher =
-                new ProcessBuilder(home.resolve("bin/tailrace").toString(), command).redirectErrorStream(true);
-        launcher.environment().put("JAVA_HOME", home.toString());
-        launcher.environment()
-                .put("CACHE_DIRECTORY", home.resolve("release").toString()); // no folder, so no archive is made
-        launcher.environment().putAll(variables);
-        return new String(launcher.start().getInputStream().readAllBytes(), UTF_8);
+        return Command.of(home.resolve("bin/tailrace").toString(), command)
+                .env("JAVA_HOME", home.toString())
+                .env("CACHE_DIRECTORY", "/dev/null") // no folder, so no archive is made
+                .env(variables)
+                .run()
+                .output();
     }
 }

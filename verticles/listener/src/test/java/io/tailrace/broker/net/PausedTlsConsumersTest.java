@@ -2,9 +2,9 @@
 package io.tailrace.broker.net;
 
 import static io.tailrace.broker.net.ListenerFixture.api;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.support.Command;
 import io.tailrace.support.Eventually;
 import io.vertx.core.Future;
 import io.vertx.core.http.ClientAuth;
@@ -106,13 +106,10 @@ final class PausedTlsConsumersTest {
 
     private Path createKeyStore() throws Exception {
         Path keys = directory.resolve("server.p12");
-        String keytool =
-                Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
+        String keytool = Command.jdkTool("keytool");
         List<String> command = new ArrayList<>(List.of(keytool, "-keystore", keys.toString(), "-storepass", PASSWORD));
         command.addAll(List.of("-genkeypair -alias server -keyalg EC -dname CN=server".split(" ")));
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        byte[] output = process.getInputStream().readAllBytes();
-        assertThat(process.waitFor()).as(new String(output, UTF_8)).isZero();
+        Command.of(command).run().assertSuccess();
         return keys;
     }
 

@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.membership;
 
+import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.hazelcast.core.Hazelcast;
 import com.hazelcast.core.HazelcastInstance;
 import io.tailrace.support.FreePorts;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 class UnusedTasksTest {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @Test
     void nothingLooksTenTimesASecondForUnusedFutures() throws IOException {
@@ -23,22 +25,14 @@ class UnusedTasksTest {
                 lost -> {}));
         try {
             // While it runs it is not in the queue.
-            until(() -> !UnusedTasks.scheduled(member).isEmpty());
-            until(() -> {
+            await().atMost(TIMEOUT).until(() -> !UnusedTasks.scheduled(member).isEmpty());
+            await().atMost(TIMEOUT).until(() -> {
                 UnusedTasks.end(member);
                 return UnusedTasks.scheduled(member).stream().allMatch(Future::isCancelled);
             });
             assertThat(member.getCluster().getMembers()).hasSize(1);
         } finally {
             member.shutdown();
-        }
-    }
-
-    private static void until(BooleanSupplier condition) {
-        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).isLessThan(deadlineNanos);
-            Thread.onSpinWait();
         }
     }
 }
