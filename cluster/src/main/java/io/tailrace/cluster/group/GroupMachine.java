@@ -128,9 +128,7 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
     private GroupKind kindFor(GroupRequest request, Turn<GroupAnswer, GroupFollowUp> turn) {
         Group group = groups.get(request.groupId());
         if (group != null && group.isEmpty() && request.replacesEmptyGroup(group.type())) {
-            group.tombstones().forEach(turn::persist);
-            group = classic.newGroup(request.groupId());
-            groups.put(group);
+            group = classic.replace(group, turn);
         }
         if (group != null && group.kind().serves(request)) {
             return group.kind();

@@ -70,6 +70,7 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
     private final T noTarget;
     private final JournaledCell<Integer> epoch;
     private final JournaledCell<Long> metadataHash;
+    private final JournaledCell<Long> emptySinceMs;
     private final JournaledCell<Integer> targetEpoch;
     private final JournaledMap<String, M> members;
     private final JournaledMap<String, String> memberByInstance;
@@ -89,6 +90,7 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
         this.noTarget = noTarget;
         this.epoch = new JournaledCell<>(journal, 0);
         this.metadataHash = new JournaledCell<>(journal, 0L);
+        this.emptySinceMs = new JournaledCell<>(journal, EmptySince.UNKNOWN);
         this.targetEpoch = new JournaledCell<>(journal, 0);
         this.members = new JournaledMap<>(journal);
         this.memberByInstance = new JournaledMap<>(journal);
@@ -104,6 +106,11 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
     public void setEpoch(int next, long hash) {
         epoch.set(next);
         metadataHash.set(hash);
+    }
+
+    /** @param sinceMs see {@link EmptySince#read} */
+    public void setEmptySince(long sinceMs) {
+        emptySinceMs.set(sinceMs);
     }
 
     /**
@@ -284,6 +291,9 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
 
     @Override
     public OffsetAge offsetAge(String topic, CommittedOffset offset) {
+        if (isEmpty()) {
+            return new OffsetAge(Math.max(offset.commitMs(), emptySinceMs.get()));
+        }
         return mayReadTopic(topic) ? OffsetAge.IN_USE : new OffsetAge(offset.commitMs());
     }
 
@@ -295,7 +305,7 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
     /** Prints the replicated state, so that tests can compare two groups. */
     @Override
     public String toString() {
-        return groupId + " epoch=" + epoch + " hash=" + metadataHash + " targetEpoch=" + targetEpoch + " members="
+        return groupId + " epoch=" + epoch + " hash=" + metadataHash + " emptySince=" + emptySinceMs + " targetEpoch=" + targetEpoch + " members="
                 + new TreeMap<>(members.asMap()) + " targets=" + new TreeMap<>(targets.asMap()) + " instances="
                 + new TreeMap<>(memberByInstance.asMap());
     }

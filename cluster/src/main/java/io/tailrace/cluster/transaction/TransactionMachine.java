@@ -72,6 +72,9 @@ public final class TransactionMachine
 
     private static final long EXPIRY_PAUSE_MS = 1_000;
 
+    /** A new coordinator leaves an open transaction at least this time. Kafka checks timeouts at this interval. */
+    private static final long MIN_TIME_AFTER_LOAD_MS = 10_000;
+
     private final TransactionRules rules;
     private final JournaledMap<String, Transaction> transactions;
 
@@ -227,7 +230,7 @@ public final class TransactionMachine
         turn.persist(TransactionRecords.written(wider));
         if (!goesOn) {
             onTransactionBoundary(known, add.protocol());
-            setTimeout(wider, turn);
+            setTimeout(wider, wider.timeoutMs(), turn);
         }
         return Errors.NONE;
     }
@@ -356,7 +359,7 @@ public final class TransactionMachine
     public void onLoaded(Turn<TransactionAnswer, Decided> turn) {
         for (Transaction transaction : sorted(transactions.values())) {
             if (transaction.status() == TransactionStatus.ONGOING) {
-                setTimeout(transaction, turn);
+                setTimeout(transaction, remainingMs(transaction, turn.nowMs()), turn);
             } else if (transaction.status().isEnding()) {
                 decided.add(transaction.transactionalId());
             }
@@ -368,10 +371,17 @@ public final class TransactionMachine
      * Starts the transaction's timeout. The timer is not cancelled when the transaction ends, because the log may still
      * reject the record that ends it.
      */
-    private static void setTimeout(Transaction transaction, Turn<TransactionAnswer, Decided> turn) {
-        turn.setTimer(
-                new Timeout(transaction.transactionalId()),
-                transaction.startMs() + transaction.timeoutMs() - turn.nowMs());
+    private static void setTimeout(Transaction transaction, long afterMs, Turn<TransactionAnswer, Decided> turn) {
+        turn.setTimer(new Timeout(transaction.transactionalId()), afterMs);
+    }
+
+    /**
+     * Returns the time that is left to a loaded transaction. Its start comes from another wall clock, or from this one
+     * before a step, so the result is bounded on both sides.
+     */
+    private static long remainingMs(Transaction transaction, long nowMs) {
+        long leftMs = transaction.startMs() + transaction.timeoutMs() - nowMs;
+        return Math.min(transaction.timeoutMs(), Math.max(MIN_TIME_AFTER_LOAD_MS, leftMs));
     }
 
     @Override
@@ -379,13 +389,9 @@ public final class TransactionMachine
         if (timer instanceof Timeout timeout) {
             Transaction known = transactions.get(timeout.transactionalId());
             if (known != null && known.status() == TransactionStatus.ONGOING) {
-                if (known.startMs() + known.timeoutMs() > turn.nowMs()) {
-                    setTimeout(known, turn);
-                } else {
-                    before.remove(known.transactionalId());
-                    connections.forget(known.transactionalId());
-                    decide(known.fenced(turn.nowMs()), turn);
-                }
+                before.remove(known.transactionalId());
+                connections.forget(known.transactionalId());
+                decide(known.fenced(turn.nowMs()), turn);
             }
         } else if (timer instanceof WaitingAdds.WaitTimeout expired) {
             waiting.release(expired.transactionalId())

@@ -65,6 +65,11 @@ public abstract class CoordinatorHarness<Q, A, F> {
         return over(log, nowMs);
     }
 
+    /** A successor whose system clock is ahead by the given time. */
+    public CoordinatorHarness<Q, A, F> successor(long aheadMs) {
+        return over(log, nowMs + aheadMs);
+    }
+
     // What a test does.
 
     public long send(Q request) {

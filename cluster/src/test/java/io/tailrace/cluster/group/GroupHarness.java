@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.group;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.tailrace.cluster.coordinator.CoordinatorEvent;
 import io.tailrace.cluster.coordinator.CoordinatorHarness;
 import io.tailrace.cluster.coordinator.UndoJournal;
@@ -48,6 +50,30 @@ public class GroupHarness extends CoordinatorHarness<GroupRequest, GroupAnswer, 
 
     public GroupMachine machine() {
         return (GroupMachine) state();
+    }
+
+    public long retentionMs() {
+        return GroupRules.DEFAULT.offsetsRetentionMs();
+    }
+
+    /** Lets time pass, with a heartbeat every five seconds. */
+    public void advanceWhile(long durationMs, Runnable heartbeat) {
+        for (long ms = 0; ms < durationMs; ms += 5_000) {
+            advance(5_000);
+            heartbeat.run();
+        }
+    }
+
+    /** Asserts that this coordinator, and one that takes over halfway, keep the offsets for one retention period. */
+    public void assertOffsetsAreRetainedFromNow(String groupId) {
+        long marginMs = 2 * GroupRules.DEFAULT.expiryCheckMs();
+        advance(retentionMs() / 2);
+        for (GroupHarness coordinator : List.of(successor(), this)) {
+            coordinator.advance(retentionMs() / 2 - marginMs);
+            assertThat(coordinator.machine().offsets().partitions(groupId)).isNotEmpty();
+            coordinator.advance(2 * marginMs);
+            assertThat(coordinator.machine().offsets().partitions(groupId)).isEmpty();
+        }
     }
 
     @Override

@@ -19,6 +19,8 @@ import java.util.function.IntFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class TransactionMachineTest {
 
@@ -187,6 +189,29 @@ final class TransactionMachineTest {
         assertThat(harness.status()).isEqualTo(TransactionStatus.PREPARE_ABORT);
         assertThat(harness.take().transactions()).hasSize(1);
         assertThat(end(producer, true)).isEqualTo(Errors.PRODUCER_FENCED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {3_600_000, -3_600_000})
+    void aStepOfTheSystemClockNeitherShortensNorProlongsATransaction(long stepMs) {
+        add(begin(), FIRST);
+        harness.stepClock(stepMs);
+        harness.advance(TIMEOUT_MS - 1);
+        assertThat(harness.status()).isEqualTo(TransactionStatus.ONGOING);
+        harness.advance(1);
+        assertThat(harness.status()).isEqualTo(TransactionStatus.PREPARE_ABORT);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {3_600_000, -3_600_000})
+    void theNextCoordinatorToleratesAnotherClock(long aheadMs) {
+        harness.advance(3_600_000);
+        add(begin(), FIRST);
+        TransactionHarness next = (TransactionHarness) harness.successor(aheadMs);
+        next.advance(9_000);
+        assertThat(next.status()).isEqualTo(TransactionStatus.ONGOING);
+        next.advance(TIMEOUT_MS - 9_000);
+        assertThat(next.status()).isEqualTo(TransactionStatus.PREPARE_ABORT);
     }
 
     @Test

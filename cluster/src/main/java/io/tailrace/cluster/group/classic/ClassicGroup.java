@@ -496,11 +496,8 @@ final class ClassicGroup implements Group {
 
     @Override
     public OffsetAge offsetAge(String topic, CommittedOffset offset) {
-        if (protocolType.isEmpty()) {
-            return new OffsetAge(offset.commitMs());
-        }
-        if (state == ClassicState.EMPTY) {
-            return new OffsetAge(stateSinceMs < 0 ? offset.commitMs() : stateSinceMs);
+        if (protocolType.isEmpty() || state == ClassicState.EMPTY) {
+            return new OffsetAge(Math.max(offset.commitMs(), stateSinceMs));
         }
         boolean abandoned = state == ClassicState.STABLE && !mayReadTopic(topic);
         return abandoned ? new OffsetAge(offset.commitMs()) : OffsetAge.IN_USE;

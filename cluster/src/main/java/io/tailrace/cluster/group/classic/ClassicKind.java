@@ -78,6 +78,19 @@ public final class ClassicKind implements GroupKind {
         return handover;
     }
 
+    /**
+     * Puts an empty classic group in the place of an empty group of another kind. Its record restarts the retention of
+     * the offsets, which would otherwise count from their commits if no member completes its join.
+     */
+    public Group replace(Group empty, Turn<GroupAnswer, GroupFollowUp> turn) {
+        empty.tombstones().forEach(turn::persist);
+        ClassicGroup group = new ClassicGroup(empty.groupId(), this, groups.journal());
+        group.enter(ClassicState.EMPTY, turn.nowMs());
+        groups.put(group);
+        turn.persist(ClassicSnapshot.record(group, turn.nowMs()));
+        return group;
+    }
+
     /** Returns a classic group without members, not in the table yet. */
     public Group newGroup(String groupId) {
         return new ClassicGroup(groupId, this, groups.journal());

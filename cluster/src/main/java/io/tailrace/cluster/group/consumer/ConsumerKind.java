@@ -4,6 +4,7 @@ package io.tailrace.cluster.group.consumer;
 import io.tailrace.cluster.coordinator.TimerKey;
 import io.tailrace.cluster.coordinator.Turn;
 import io.tailrace.cluster.group.AdminRequest;
+import io.tailrace.cluster.group.EmptySince;
 import io.tailrace.cluster.group.GroupAnswer;
 import io.tailrace.cluster.group.GroupFollowUp;
 import io.tailrace.cluster.group.GroupRequest;
@@ -130,7 +131,10 @@ public final class ConsumerKind extends ModernKind<ConsumerGroup> {
     @Override
     protected void put(ConsumerGroup group, ApiMessage recordKey, ApiMessage recordValue) {
         switch (recordValue) {
-            case ConsumerGroupMetadataValue value -> group.setEpoch(value.epoch(), value.metadataHash());
+            case ConsumerGroupMetadataValue value -> {
+group.setEpoch(value.epoch(), value.metadataHash());
+group.setEmptySince(EmptySince.read(value));
+}
             case ConsumerGroupTargetAssignmentMetadataValue value ->
                 group.setTargetEpoch(value.assignmentEpoch(), value.assignmentTimestamp());
             case ConsumerGroupMemberMetadataValue value ->

@@ -4,6 +4,7 @@ package io.tailrace.cluster.group.consumer;
 import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.LEAVE_GROUP_STATIC_MEMBER_EPOCH;
 
 import io.tailrace.cluster.coordinator.Turn;
+import io.tailrace.cluster.group.EmptySince;
 import io.tailrace.cluster.group.GroupAnswer;
 import io.tailrace.cluster.group.GroupFollowUp;
 import io.tailrace.cluster.group.GroupTable;
@@ -128,7 +129,7 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
     }
 
     private static void raiseEpoch(ConsumerGroup group, long hash, Turn<GroupAnswer, GroupFollowUp> turn) {
-        turn.persist(ConsumerRecords.epoch(group.groupId(), group.epoch() + 1, hash));
+        turn.persist(EmptySince.stamp(ConsumerRecords.epoch(group.groupId(), group.epoch() + 1, hash), group, turn));
         if (group.hasPartitionMetadata()) {
             turn.persist(ConsumerRecords.partitionMetadataGone(group.groupId()));
         }

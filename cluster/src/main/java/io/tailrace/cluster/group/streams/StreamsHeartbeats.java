@@ -66,7 +66,7 @@ final class StreamsHeartbeats {
         if (beat.request().shutdownApplication()) {
             group.soft().noteShutdown(beat.memberId());
         }
-        return answer(beat, group, plan, needsAssignment(beat, held, holds) ? holds.roles() : null, turn.nowMs());
+        return answer(beat, group, plan, needsAssignment(beat, held, holds) ? holds.roles() : null, turn);
     }
 
     /**
@@ -86,7 +86,7 @@ final class StreamsHeartbeats {
             StreamsGroup group,
             TopicPlan plan,
             @Nullable NavigableMap<TaskId, TaskRole> assignment,
-            long nowMs) {
+            Turn<GroupAnswer, GroupFollowUp> turn) {
         StreamsMember member = Objects.requireNonNull(group.member(beat.memberId()));
         Endpoints endpoints = endpointMap.of(group);
         boolean sendEndpoints = endpoints.epoch() != beat.request().endpointInformationEpoch()
@@ -95,13 +95,13 @@ final class StreamsHeartbeats {
         StreamsGroupHeartbeatResponseData response = new StreamsGroupHeartbeatResponseData()
                 .setMemberId(beat.memberId())
                 .setMemberEpoch(member.assignment().memberEpoch())
-                .setHeartbeatIntervalMs(rebalance.intervalMs(group, plan, nowMs))
-                .setStatus(statuses(group, member, plan, nowMs).stream()
+                .setHeartbeatIntervalMs(rebalance.intervalMs(group, plan, turn))
+                .setStatus(statuses(group, member, plan, turn).stream()
                         .map(status -> new Status()
                                 .setStatusCode(status.code().number())
                                 .setStatusDetail(status.detail()))
                         .toList())
-                .setTopologyDescriptionRequired(group.soft().shouldRequestDescription(nowMs))
+                .setTopologyDescriptionRequired(group.soft().shouldRequestDescription(turn.nowMs()))
                 .setEndpointInformationEpoch(endpoints.epoch())
                 .setPartitionsByUserEndpoint(sendEndpoints ? endpoints.all() : null);
         if (assignment != null) {
@@ -126,7 +126,7 @@ final class StreamsHeartbeats {
                 List.of());
     }
 
-    private List<StreamsStatus> statuses(StreamsGroup group, StreamsMember member, TopicPlan plan, long nowMs) {
+    private List<StreamsStatus> statuses(StreamsGroup group, StreamsMember member, TopicPlan plan, Turn<GroupAnswer, GroupFollowUp> turn) {
         List<StreamsStatus> statuses = new ArrayList<>();
         if (group.topology()
                 .filter(topology -> member.metadata().topologyEpoch() < topology.epoch())
@@ -146,11 +146,11 @@ final class StreamsHeartbeats {
                     "Streams group member " + shutdownBy + " encountered a fatal error and requested a shutdown for the"
                             + " entire application."));
         }
-        if (rebalance.delaysAssignment(group, nowMs)) {
+        if (rebalance.delaysAssignment(group, turn)) {
             // Without this status, clients treat the empty assignment as final.
             statuses.add(new StreamsStatus(
                     StreamsStatus.Code.ASSIGNMENT_DELAYED,
-                    nowMs < group.soft().firstAssignmentMs()
+                    group.soft().firstAssignmentMs().isPresent()
                             ? "Assignment delayed due to the configured initial rebalance delay."
                             : "Assignment delayed due to the configured assignment interval."));
         }

@@ -4,6 +4,7 @@ package io.tailrace.cluster.group.streams;
 import io.tailrace.cluster.coordinator.TimerKey;
 import io.tailrace.cluster.coordinator.Turn;
 import io.tailrace.cluster.group.AdminRequest;
+import io.tailrace.cluster.group.EmptySince;
 import io.tailrace.cluster.group.GroupAnswer;
 import io.tailrace.cluster.group.GroupFollowUp;
 import io.tailrace.cluster.group.GroupRequest;
@@ -172,7 +173,10 @@ public final class StreamsKind extends ModernKind<StreamsGroup> {
     @Override
     protected void put(StreamsGroup group, ApiMessage recordKey, ApiMessage recordValue) {
         switch (recordValue) {
-            case StreamsGroupMetadataValue value -> group.setEpoch(StreamsRecords.read(value));
+            case StreamsGroupMetadataValue value -> {
+group.setEpoch(StreamsRecords.read(value));
+group.setEmptySince(EmptySince.read(value));
+}
             case StreamsGroupTopologyValue value -> group.setTopology(StreamsRecords.read(value));
             case StreamsGroupTargetAssignmentMetadataValue value ->
                 group.setTargetEpoch(value.assignmentEpoch(), value.assignmentTimestamp());

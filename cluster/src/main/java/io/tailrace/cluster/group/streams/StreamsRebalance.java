@@ -4,6 +4,7 @@ package io.tailrace.cluster.group.streams;
 import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.LEAVE_GROUP_STATIC_MEMBER_EPOCH;
 
 import io.tailrace.cluster.coordinator.Turn;
+import io.tailrace.cluster.group.EmptySince;
 import io.tailrace.cluster.group.GroupAnswer;
 import io.tailrace.cluster.group.GroupFollowUp;
 import io.tailrace.cluster.group.GroupTable;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -105,7 +107,7 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
         }
         StreamsGroup group = groups.find(groupId, StreamsGroup.class).orElseThrow();
         if (before == null && group.size() == 1) {
-            group.soft().begin(turn.nowMs() + rules.initialDelayMs(topics.groupConfigs(groupId)));
+            group.soft().begin(turn.steadyMs() + rules.initialDelayMs(topics.groupConfigs(groupId)));
         }
         Topology reported = beat.topology();
         if (reported != null && replacesTopology(reported, group)) {
@@ -138,9 +140,8 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
         GroupEpoch now = current(group);
         if (changed || !now.equals(last)) {
             int next = Math.max(FIRST_EPOCH, last.epoch() + 1);
-            turn.persist(StreamsRecords.epoch(
-                    group.groupId(),
-                    new GroupEpoch(next, now.metadataHash(), now.validTopologyEpoch(), now.configs())));
+            GroupEpoch raised = new GroupEpoch(next, now.metadataHash(), now.validTopologyEpoch(), now.configs());
+            turn.persist(EmptySince.stamp(StreamsRecords.epoch(group.groupId(), raised), group, turn));
             turn.followUp(new StreamsKind.Changed(group.groupId()));
         }
     }
@@ -162,26 +163,28 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
     }
 
     /**
-     * Returns the earliest time at which the next target assignment may be computed. That is the end of the initial
-     * rebalance delay if the group has been empty since the last assignment, and otherwise the end of the assignment
+     * Returns the time until the next target assignment may be computed. That is at the end of the initial
+     * rebalance delay if the group has been empty since the last assignment, and otherwise of the assignment
      * interval. If the last assignment's time is in the future, a previous coordinator had a fast clock, and the
      * interval is not applied.
      */
-    private long dueMs(StreamsGroup group, long nowMs) {
-        long firstMs = group.soft().firstAssignmentMs();
-        return group.targetMs() < firstMs || group.targetMs() > nowMs
-                ? firstMs
-                : group.targetMs() + rules.assignmentIntervalMs(topics.groupConfigs(group.groupId()));
+    private long delayMs(StreamsGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
+        OptionalLong firstMs = group.soft().firstAssignmentMs();
+        if (firstMs.isPresent()) {
+            return firstMs.getAsLong() - turn.steadyMs();
+        }
+        long ageMs = turn.nowMs() - group.targetMs();
+        return ageMs < 0 ? 0 : rules.assignmentIntervalMs(topics.groupConfigs(group.groupId())) - ageMs;
     }
 
     /** Returns true if the target assignment is outdated and the next one is not yet due. */
-    boolean delaysAssignment(StreamsGroup group, long nowMs) {
-        return group.epoch() > group.targetEpoch() && nowMs < dueMs(group, nowMs);
+    boolean delaysAssignment(StreamsGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
+        return group.epoch() > group.targetEpoch() && delayMs(group, turn) > 0;
     }
 
     /** Computes the target assignment of the current group epoch if it is due, and writes the changes. */
     void retarget(StreamsGroup group, TopicPlan plan, Turn<GroupAnswer, GroupFollowUp> turn) {
-        if (!plan.isReady() || group.epoch() <= group.targetEpoch() || delaysAssignment(group, turn.nowMs())) {
+        if (!plan.isReady() || group.epoch() <= group.targetEpoch() || delaysAssignment(group, turn)) {
             return;
         }
         Topology topology = group.topology().orElse(NO_TOPOLOGY);
@@ -205,6 +208,7 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
                 turn.persist(StreamsRecords.target(group.groupId(), member.memberId(), target));
             }
         }
+        group.soft().onAssigned();
         turn.persist(StreamsRecords.targetEpoch(group.groupId(), group.epoch(), turn.nowMs()));
         turn.followUp(new StreamsKind.Changed(group.groupId()));
     }
@@ -301,15 +305,15 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
      * new assignment is pending, it is the time until that is due. Otherwise it is half the age of the target
      * assignment, as in consumer groups. The result is rounded to a few values, because clients log each change.
      */
-    int intervalMs(StreamsGroup group, TopicPlan plan, long nowMs) {
+    int intervalMs(StreamsGroup group, TopicPlan plan, Turn<GroupAnswer, GroupFollowUp> turn) {
         int normalMs = rules.heartbeatIntervalMs(topics.groupConfigs(group.groupId()));
         if (!plan.isReady()) {
             return normalMs;
         }
         long minMs = Math.max(MIN_INTERVAL_MS, (long) MIN_INTERVAL_MS_PER_MEMBER * group.size());
         long soonMs = group.epoch() > group.targetEpoch()
-                ? dueMs(group, nowMs) - nowMs
-                : Math.abs(nowMs - group.targetMs()) / 2;
+                ? delayMs(group, turn)
+                : Math.abs(turn.nowMs() - group.targetMs()) / 2;
         long stepMs = minMs;
         while (stepMs * 2 <= soonMs) {
             stepMs *= 2;

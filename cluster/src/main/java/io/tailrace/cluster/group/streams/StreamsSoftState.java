@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.TopologyDescription;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData.EndpointToPartitions;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +27,7 @@ final class StreamsSoftState {
     private @Nullable TopologyDescription description;
     private boolean isDescribed;
     private long descriptionAskedMs;
-    private long firstAssignmentMs;
+    private OptionalLong firstAssignmentMs = OptionalLong.empty();
     private @Nullable String shutdownBy;
     private final Map<String, TaskOffsets> offsets = new HashMap<>();
 
@@ -100,14 +101,18 @@ final class StreamsSoftState {
         offsets.remove(memberId);
     }
 
-    /** Returns the end of the initial rebalance delay. */
-    long firstAssignmentMs() {
+    /** Returns the end of the initial rebalance delay on the steady clock; empty after the first assignment. */
+    OptionalLong firstAssignmentMs() {
         return firstAssignmentMs;
+    }
+
+    void onAssigned() {
+        firstAssignmentMs = OptionalLong.empty();
     }
 
     /** Called when the first member joins an empty group. */
     void begin(long assignmentMs) {
-        firstAssignmentMs = assignmentMs;
+        firstAssignmentMs = OptionalLong.of(assignmentMs);
         shutdownBy = null;
     }
 

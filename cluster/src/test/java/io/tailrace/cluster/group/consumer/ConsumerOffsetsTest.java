@@ -8,6 +8,8 @@ import io.tailrace.cluster.group.OffsetRequest;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The offset commits and fetches that a consumer group accepts. After each test, the log must match the machine's state. */
 class ConsumerOffsetsTest {
@@ -75,5 +77,54 @@ class ConsumerOffsetsTest {
     private Errors fetch(String memberId, int epoch) {
         return bench.ask(new OffsetRequest.Fetch(GROUP, memberId, epoch, false, null), OffsetRequest.Fetched.class)
                 .error();
+    }
+
+    @ParameterizedTest(name = "{0} protocol")
+    @ValueSource(strings = {"consumer", "classic"})
+    void retentionCountsFromWhenTheGroupBecameEmpty(String protocol) {
+        bench.topic("t", 1);
+        if (protocol.equals("consumer")) {
+            commitLongAgoAndLeave();
+        } else {
+            ClassicConsumer a = new ClassicConsumer(bench, "a", null, "t");
+            for (int i = 0; i < 10; i++) {
+                a.poll();
+                bench.advance(1_000);
+            }
+            assertThat(bench.commit(a.memberId(), a.generation(), 9, 0)).containsExactly(Errors.NONE);
+            bench.advanceWhile(bench.retentionMs(), a::poll);
+            a.leave();
+        }
+
+        bench.assertOffsetsAreRetainedFromNow(GROUP);
+    }
+
+    @Test
+    void aClassicMemberThatNeverCompletesItsJoinDoesNotEndTheRetention() {
+        bench.topic("t", 1);
+        commitLongAgoAndLeave();
+
+        bench.send(new ClassicConsumer(bench, "b", null, "t").joinRequest());
+
+        bench.assertOffsetsAreRetainedFromNow(GROUP);
+    }
+
+    @Test
+    void aCommitToAnEmptyGroupIsRetainedFromItsOwnTime() {
+        bench.topic("t", 1);
+        commitLongAgoAndLeave();
+        bench.advance(bench.retentionMs() / 2);
+
+        assertThat(bench.commit("", -1, 9, 0)).containsExactly(Errors.NONE);
+
+        bench.assertOffsetsAreRetainedFromNow(GROUP);
+    }
+
+    private void commitLongAgoAndLeave() {
+        ProtocolMember a = member("a", "t");
+        a.beatAndReconcile();
+        assertThat(bench.commit("a", 1, 9, 0)).containsExactly(Errors.NONE);
+        bench.advanceWhile(bench.retentionMs(), a::beat);
+        a.leave();
     }
 }

@@ -35,6 +35,8 @@ import org.apache.kafka.common.message.StreamsGroupTopologyDescriptionUpdateResp
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What becomes of a streams group, seen through its requests; after each test the log must say what the machine knows. */
 class StreamsGroupTest {
@@ -344,5 +346,35 @@ class StreamsGroupTest {
         assertThat(bench.group().topology()).contains(WORD_COUNT);
         assertThat(bench.ask(delete, AdminRequest.Done.class).error()).isEqualTo(Errors.NONE);
         assertThat(bench.findGroup()).isEmpty();
+    }
+
+    @Test
+    void retentionCountsFromWhenTheLastSessionExpired() {
+        bench.topics.topic("text", 2);
+        StreamsThread.settle(a);
+        assertThat(commit("a", bench.group().epoch(), "text", 0)).isEqualTo(Errors.NONE);
+        bench.advanceWhile(bench.retentionMs(), a::beatAndReconcile);
+
+        bench.advance(60_000);
+
+        assertThat(bench.group().isEmpty()).isTrue();
+        bench.assertOffsetsAreRetainedFromNow(StreamsBench.GROUP);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {3_600_000, -3_600_000})
+    void aStepOfTheSystemClockChangesNoDelayOfAnAssignment(long stepMs) {
+        StreamsBench delayed = new StreamsBench(StreamsRules.DEFAULT.withInitialDelayMs(3_000));
+        delayed.topics.topic("text", 2);
+        StreamsThread first = new StreamsThread(delayed, "a", "p");
+        StreamsThread second = new StreamsThread(delayed, "b", "q");
+        first.beatAndReconcile();
+        delayed.stepClock(stepMs);
+        assertThat(codes(first.beatAndReconcile())).contains(StreamsStatus.Code.ASSIGNMENT_DELAYED);
+
+        StreamsThread.settle(first);
+        assertThat(first.owned()).hasSize(4);
+        StreamsThread.settle(first, second);
+        assertThat(second.owned()).hasSize(2);
     }
 }
