@@ -305,7 +305,8 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
     /** Prints the replicated state, so that tests can compare two groups. */
     @Override
     public String toString() {
-        return groupId + " epoch=" + epoch + " hash=" + metadataHash + " emptySince=" + emptySinceMs + " targetEpoch=" + targetEpoch + " members="
+        return groupId + " epoch=" + epoch + " hash=" + metadataHash + " emptySince=" + emptySinceMs + " targetEpoch="
+                + targetEpoch + " members="
                 + new TreeMap<>(members.asMap()) + " targets=" + new TreeMap<>(targets.asMap()) + " instances="
                 + new TreeMap<>(memberByInstance.asMap());
     }

@@ -59,7 +59,7 @@ final class Client {
         this.cluster = cluster;
         this.id = (int) cluster.countOf("clients");
         this.random = cluster.scheduler.newRandom();
-        this.process = new SimProcess(cluster.scheduler, FIRST_HOST + id, 0);
+        this.process = new SimProcess(cluster.scheduler, FIRST_HOST + id, () -> 0);
     }
 
     /** Repeats a step while the condition holds. A step that fails is a violation, unless it has only lost its connection. */

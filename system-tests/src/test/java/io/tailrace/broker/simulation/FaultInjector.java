@@ -70,6 +70,7 @@ final class FaultInjector {
                 scaling.isComplete()
                         && (cluster.hasUnusedId() || cluster.hosts().size() > Plan.FOUNDERS);
             case REASSIGNMENT -> scaling.isComplete();
+            case CLOCK_STEP -> !host.hasSteppedClock();
             default -> true;
         };
     }
@@ -115,6 +116,7 @@ final class FaultInjector {
             case REASSIGNMENT -> reassign(durationMs);
             case DELETED_RECORDS -> after(0, () -> operator.deleteRecords(pick(Plan.partitions(Plan.BULK))));
             case RECONFIGURATION -> reconfigure(durationMs);
+            case CLOCK_STEP -> stepClocks(random.nextInt(3) == 0 ? cluster.hosts() : List.of(host), durationMs);
             case SCALING -> {
                 boolean adds =
                         cluster.hasUnusedId() && (cluster.hosts().size() == Plan.FOUNDERS || random.nextBoolean());
@@ -122,6 +124,12 @@ final class FaultInjector {
                 yield scaling;
             }
         };
+    }
+
+    private Future<?> stepClocks(List<Host> hosts, long durationMs) {
+        long stepMs = random.nextBoolean() ? Plan.CLOCK_STEP_MS : -Plan.CLOCK_STEP_MS;
+        hosts.forEach(host -> host.setClockStep(stepMs));
+        return after(durationMs, () -> hosts.forEach(host -> host.setClockStep(0)));
     }
 
     private Future<?> cutPower(List<Host> hosts, long durationMs) {

@@ -22,6 +22,8 @@ import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
 /** A member of a consumer group (KIP-848). It reads its partitions from the committed offsets, and commits after each poll. */
 final class GroupMember {
 
+    static final String EXPELLED = "expelled members";
+
     private static final String GROUP = "readers";
     private static final String ACTIVITY = "offset commits";
 
@@ -75,6 +77,7 @@ final class GroupMember {
                         .toList();
             }
         } else if (error == Errors.FENCED_MEMBER_EPOCH || error == Errors.UNKNOWN_MEMBER_ID) {
+            workload.count(EXPELLED);
             memberEpoch = 0;
             assignment = List.of();
         } else if (!Client.isRetriable(error)) {

@@ -24,6 +24,7 @@ final class Host {
     private final TimedDisk disk;
     private final BrokerConfig config;
     private final long clockSkewMs;
+    private long clockStepMs;
     private SimNode node;
     private boolean isRetired;
     private boolean mayFail;
@@ -89,6 +90,15 @@ final class Host {
         return cluster.scheduler.nowMs() < fencedUntilMs;
     }
 
+    boolean hasSteppedClock() {
+        return clockStepMs != 0;
+    }
+
+    /** Sets how far the machine's wall clock is ahead, also for later processes. */
+    void setClockStep(long aheadMs) {
+        clockStepMs = aheadMs;
+    }
+
     /** Starts the node, unless it is up. */
     void start() {
         if (isUp() || isRetired) {
@@ -96,7 +106,8 @@ final class Host {
         }
         cluster.scheduler.log("START node " + id);
         cluster.network.setPower(id, true);
-        SimNode started = new SimNode(cluster, new SimProcess(cluster.scheduler, id, clockSkewMs), config, disk);
+        SimNode started = new SimNode(
+                cluster, new SimProcess(cluster.scheduler, id, () -> clockSkewMs + clockStepMs), config, disk);
         node = started;
         started.start(failure -> onFailure(started, failure));
     }

@@ -9,6 +9,7 @@ import io.tailrace.broker.simulation.platform.Network;
 import io.tailrace.broker.simulation.platform.Scheduler;
 import io.tailrace.broker.simulation.platform.SimProcess;
 import io.tailrace.log.disk.StorageException;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -111,7 +112,7 @@ final class KafkaConnection {
                 "",
                 ADDRESS,
                 ADDRESS,
-                scheduler.wallClockMs(),
+                SteadyClock.nowMs(),
                 loop,
                 lastPoll);
         KafkaApi<ApiMessage> api = (KafkaApi<ApiMessage>) node.core().apis().find(request.apiKey());

@@ -48,6 +48,7 @@ record Plan(
     static final int PARTITIONS = 3;
     static final int FOUNDERS = 3;
     static final int MAX_NODES = 5;
+    static final long CLOCK_STEP_MS = 3_600_000;
     static final long DISK_BYTES_PER_SECOND = 4 << 20;
     static final long NETWORK_BYTES_PER_SECOND = 4 << 20;
 
@@ -59,6 +60,9 @@ record Plan(
     }
 
     static Plan of(Scenario scenario, SplittableRandom random) {
+        if (scenario.kind() == Scenario.Kind.CLOCK_STEPS) {
+            return of(scenario, random, Syncs.ALWAYS, 2, List.of(SimFault.CLOCK_STEP));
+        }
         if (scenario.kind() != Scenario.Kind.FAULTS && scenario.kind() != Scenario.Kind.TIERED) {
             return of(scenario, random, Syncs.ALWAYS, 2, List.of());
         }
@@ -120,6 +124,8 @@ record Plan(
         settings.put("log.cleaner.backoff.ms", "3000");
         settings.put("log.cleaner.dedupe.buffer.size", "1048576");
         settings.put("log.scrub.interval.ms", "10000");
+        // The default of an hour would reject records when a step adds to the skew of a node's clock.
+        settings.put("log.message.timestamp.after.max.ms", Long.toString(2 * CLOCK_STEP_MS));
         settings.put("offsets.topic.num.partitions", "2");
         settings.put("transaction.state.log.num.partitions", "2");
         settings.put("group.consumer.session.timeout.ms", "8000");

@@ -23,7 +23,9 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
         /** As {@link #FAULTS}, with tiered topics and a faulty remote store. */
         TIERED,
         /** The remote store of tiered topics hangs. There is no other fault. */
-        HANGING_STORE
+        HANGING_STORE,
+        /** Wall clocks step. There is no other fault. */
+        CLOCK_STEPS
     }
 
     /** Returns the scenario of a seed. Each tenth seed is an overload. */

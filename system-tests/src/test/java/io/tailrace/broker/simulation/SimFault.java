@@ -25,7 +25,9 @@ enum SimFault {
     /** {@code min.insync.replicas} rises for a while. */
     RECONFIGURATION,
     /** A node joins, or one leaves. */
-    SCALING;
+    SCALING,
+    /** The wall clock of one node, or of all, steps by an hour in either direction, and is corrected later. */
+    CLOCK_STEP;
 
     /** Returns true if a topic with these settings must lose nothing through this fault. */
     boolean isSurvivable(Plan.Syncs syncs, int minInSync) {

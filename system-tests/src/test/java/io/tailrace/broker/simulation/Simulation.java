@@ -4,6 +4,7 @@ package io.tailrace.broker.simulation;
 import io.tailrace.broker.chaos.Checker;
 import io.tailrace.broker.simulation.platform.Scheduler;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.log.disk.SimDisk;
 import io.tailrace.log.journal.JournalFiles;
 import io.tailrace.protocol.time.SteadyClock;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -79,6 +81,7 @@ public final class Simulation {
             case OVERLOAD -> overload(scenario.durationMs());
             case DAMAGED_TAIL, LOST_LOGS, SLOW_PEERS -> damageTheLastToReturn(scenario);
             case TIERED -> injectStoreFaults(scenario.durationMs());
+            case CLOCK_STEPS -> stepClocks(scenario.durationMs());
             case HANGING_STORE -> hangStore(scenario.durationMs());
         }
         checkProgress();
@@ -154,6 +157,31 @@ public final class Simulation {
         if (cluster.store.names().size() == objects) {
             scheduler.violation("uploads have not resumed");
         }
+    }
+
+    /** Steps of the wall clock alone change no in-sync set, expel no member, and fail no transaction or record. */
+    private void stepClocks(long durationMs) {
+        await("replicas do not catch up", cluster::defects);
+        List<String> harms = List.of(GroupMember.EXPELLED, TransactionalProducer.FAILED, Client.FAILED_PRODUCE);
+        List<Long> harmsBefore = harms.stream().map(cluster::countOf).toList();
+        Map<String, TopicImage> topicsBefore = new TreeMap<>(cluster.image().topics());
+        FaultInjector injector = new FaultInjector(cluster, workload, operator);
+        injector.start();
+        watchForCollapse(durationMs);
+        await("a clock is not corrected", injector::stop, List::of);
+        watchForCollapse(MAX_STALL_MS);
+        for (int i = 0; i < harms.size(); i++) {
+            if (cluster.countOf(harms.get(i)) > harmsBefore.get(i)) {
+                scheduler.violation("CLOCK_STEP: there are " + harms.get(i));
+            }
+        }
+        topicsBefore.forEach((name, before) -> {
+            // The partition epochs also show a replica that has left and returned.
+            TopicImage after = cluster.image().topics().get(name);
+            if (!List.copyOf(after.partitions()).equals(List.copyOf(before.partitions()))) {
+                scheduler.violation("CLOCK_STEP: " + before + " has become " + after);
+            }
+        });
     }
 
     /** Overload slows clients down. It never costs an in-sync replica, and never stops a client. */

@@ -67,6 +67,15 @@ class SimulationTest {
         assertThat(report.log()).anyMatch(line -> line.contains("events-0") && line.contains("takes over"));
     }
 
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = {1, 2})
+    void stepsOfTheWallClockDisturbNothing(long seed) {
+        Report report = SIMULATOR.run(new Scenario(Scenario.Kind.CLOCK_STEPS, seed, 25_000, Mistake.NONE), directory);
+
+        assertThat(report.violations()).as(() -> describe(report)).isEmpty();
+        assertThat(report.counts()).containsKey(SimFault.CLOCK_STEP.name());
+    }
+
     /** Each seed showed its fault when that was fixed. A change that reorders tasks gives it another trace. */
     @ParameterizedTest(name = "{1}")
     @CsvSource({

@@ -38,6 +38,9 @@ import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
  */
 final class TransactionalProducer {
 
+    /** Counts the transactions that an error has ended, and not the producer's choice. */
+    static final String FAILED = "failed transactions";
+
     private static final int TIMEOUT_MS = 15_000;
 
     /** The offsets are only counters. They belong to a partition whose records are not checked. */
@@ -121,6 +124,8 @@ final class TransactionalProducer {
                 .onSuccess(error -> {
                     if (error == Errors.NONE) {
                         workload.onStep(activity);
+                    } else {
+                        workload.count(FAILED);
                     }
                 });
     }

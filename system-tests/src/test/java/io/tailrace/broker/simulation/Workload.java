@@ -157,6 +157,10 @@ final class Workload {
         cluster.count(activity);
     }
 
+    void count(String event) {
+        cluster.count(event);
+    }
+
     /** Records that one of the several requests of an activity has succeeded. */
     void onStep(String activity) {
         lastStepMs.put(activity, nowMs());

@@ -132,9 +132,9 @@ public final class ConsumerKind extends ModernKind<ConsumerGroup> {
     protected void put(ConsumerGroup group, ApiMessage recordKey, ApiMessage recordValue) {
         switch (recordValue) {
             case ConsumerGroupMetadataValue value -> {
-group.setEpoch(value.epoch(), value.metadataHash());
-group.setEmptySince(EmptySince.read(value));
-}
+                group.setEpoch(value.epoch(), value.metadataHash());
+                group.setEmptySince(EmptySince.read(value));
+            }
             case ConsumerGroupTargetAssignmentMetadataValue value ->
                 group.setTargetEpoch(value.assignmentEpoch(), value.assignmentTimestamp());
             case ConsumerGroupMemberMetadataValue value ->

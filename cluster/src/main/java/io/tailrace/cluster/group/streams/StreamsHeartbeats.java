@@ -126,7 +126,8 @@ final class StreamsHeartbeats {
                 List.of());
     }
 
-    private List<StreamsStatus> statuses(StreamsGroup group, StreamsMember member, TopicPlan plan, Turn<GroupAnswer, GroupFollowUp> turn) {
+    private List<StreamsStatus> statuses(
+            StreamsGroup group, StreamsMember member, TopicPlan plan, Turn<GroupAnswer, GroupFollowUp> turn) {
         List<StreamsStatus> statuses = new ArrayList<>();
         if (group.topology()
                 .filter(topology -> member.metadata().topologyEpoch() < topology.epoch())

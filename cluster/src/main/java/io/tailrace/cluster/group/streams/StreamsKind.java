@@ -174,9 +174,9 @@ public final class StreamsKind extends ModernKind<StreamsGroup> {
     protected void put(StreamsGroup group, ApiMessage recordKey, ApiMessage recordValue) {
         switch (recordValue) {
             case StreamsGroupMetadataValue value -> {
-group.setEpoch(StreamsRecords.read(value));
-group.setEmptySince(EmptySince.read(value));
-}
+                group.setEpoch(StreamsRecords.read(value));
+                group.setEmptySince(EmptySince.read(value));
+            }
             case StreamsGroupTopologyValue value -> group.setTopology(StreamsRecords.read(value));
             case StreamsGroupTargetAssignmentMetadataValue value ->
                 group.setTargetEpoch(value.assignmentEpoch(), value.assignmentTimestamp());

@@ -4,19 +4,20 @@ package io.tailrace.broker.simulation.platform;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongSupplier;
 
 /** One run of a node's program. Its threads stop while it is paused, and for ever when it has exited. */
 public final class SimProcess {
 
     private final Scheduler scheduler;
     private final int host;
-    private final long clockSkewMs;
+    private final LongSupplier clockSkewMs;
     private final Set<SimThread> suspended = new LinkedHashSet<>();
     private final Set<Runnable> exitListeners = new LinkedHashSet<>();
     private boolean isAlive = true;
     private boolean isPaused;
 
-    public SimProcess(Scheduler scheduler, int host, long clockSkewMs) {
+    public SimProcess(Scheduler scheduler, int host, LongSupplier clockSkewMs) {
         this.scheduler = scheduler;
         this.host = host;
         this.clockSkewMs = clockSkewMs;
@@ -32,7 +33,7 @@ public final class SimProcess {
     }
 
     long clockSkewMs() {
-        return clockSkewMs;
+        return clockSkewMs.getAsLong();
     }
 
     public boolean isAlive() {
