@@ -10,6 +10,7 @@ import java.util.List;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
+import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.resource.PatternType;
@@ -36,6 +37,25 @@ final class RequestReadingTest {
         assertThat(reader.remaining()).isZero();
         assertThat(SampleFrames.write(head.api(), head.version(), head.correlationId(), head.clientId(), body))
                 .isEqualTo(captured.frame());
+    }
+
+    /**
+     * The node advertises the API versions of kafka-clients, but parses headers itself. A new field with its default
+     * value could pass the other tests unnoticed.
+     */
+    @Test
+    void knowsEveryHeaderVersionAndFieldOfKafkaClients() {
+        for (ApiKeys api : ApiKeys.values()) {
+            for (short version : api.allVersions()) {
+                assertThat(api.requestHeaderVersion(version))
+                        .as("header version of %s v%d; RequestHead must learn it", api, version)
+                        .isBetween((short) 1, (short) 2);
+            }
+        }
+        assertThat(RequestHeaderData.SCHEMAS[RequestHeaderData.HIGHEST_SUPPORTED_VERSION].fields())
+                .extracting(field -> field.def.name)
+                .containsExactly(
+                        "request_api_key", "request_api_version", "correlation_id", "client_id", "_tagged_fields");
     }
 
     @Test
