@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
+import java.util.regex.Pattern;
 import javax.security.auth.Subject;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.UnsupportedCallbackException;
@@ -22,6 +23,12 @@ import org.jspecify.annotations.Nullable;
  * on a worker, one call at a time.
  */
 final class KerberosServer implements SaslServer {
+
+    /**
+     * Matches the JDK's message for the errors of RFC 4120 that may pass by themselves: client not yet valid, ticket
+     * not yet valid, and replay. The exception's class, which has the code, is not exported.
+     */
+    private static final Pattern TRANSIENT = Pattern.compile("[^(]*\\((21|33|34)\\).*", Pattern.DOTALL);
 
     private final KerberosConfig config;
     private volatile @Nullable SaslServer delegate;
@@ -47,6 +54,17 @@ final class KerberosServer implements SaslServer {
             }
             throw new SaslException(Objects.requireNonNullElse(reason.getMessage(), reason.toString()), failure);
         }
+    }
+
+    /** Returns true if a login has failed for a reason that the next attempt may not meet. */
+    static boolean isTransient(Throwable failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause.getClass().getName().startsWith("sun.security.krb5.")
+                    && TRANSIENT.matcher(String.valueOf(cause.getMessage())).matches()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private SaslServer delegate() throws SaslException {

@@ -296,11 +296,13 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
         boolean expected = failure instanceof SaslException || failure instanceof SaslAuthenticationException;
         noteBadToken(context, mechanism);
         noteRefusal(context, mechanism, expected ? String.valueOf(failure.getMessage()) : failure.toString());
+        // Clients give up after SASL_AUTHENTICATION_FAILED, but retry after a disconnect.
+        Errors error =
+                KerberosServer.isTransient(failure) ? Errors.NETWORK_EXCEPTION : Errors.SASL_AUTHENTICATION_FAILED;
         // An unknown user and a wrong password get the same response.
         return vertx.timer(Passwords.REFUSAL_DELAY_MS, TimeUnit.MILLISECONDS)
-                .map(any -> refusal(
-                        Errors.SASL_AUTHENTICATION_FAILED,
-                        "Authentication failed: invalid credentials with SASL mechanism " + mechanism));
+                .map(any ->
+                        refusal(error, "Authentication failed: invalid credentials with SASL mechanism " + mechanism));
     }
 
     /**

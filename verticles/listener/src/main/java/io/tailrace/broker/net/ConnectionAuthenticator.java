@@ -35,7 +35,10 @@ public interface ConnectionAuthenticator {
         return false;
     }
 
-    /** Answers SaslHandshake and SaslAuthenticate, which do not go to a registered handler. */
+    /**
+     * Answers SaslHandshake and SaslAuthenticate, which do not go to a registered handler. For the error
+     * NETWORK_EXCEPTION of SaslAuthenticate, the listener closes the connection instead of responding.
+     */
     Future<? extends ApiMessage> handle(RequestContext context, ApiMessage request);
 
     /** Creates the authenticator of a new connection. */

@@ -130,10 +130,13 @@ final class InFlightRequest {
 
     /**
      * Returns true if the error in {@code response} can only be reported by closing the connection. A bare token has no
-     * error field.
+     * error field, and clients take any error of SaslAuthenticate as final.
      */
     boolean isReportedByClosing(ApiMessage response) {
-        return bareToken && ((SaslAuthenticateResponseData) response).errorCode() != Errors.NONE.code();
+        return response instanceof SaslAuthenticateResponseData sasl
+                && (bareToken
+                        ? sasl.errorCode() != Errors.NONE.code()
+                        : sasl.errorCode() == Errors.NETWORK_EXCEPTION.code());
     }
 
     /** Returns the version in which the response is encoded. */
