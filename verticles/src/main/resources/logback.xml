@@ -16,6 +16,8 @@
   <logger name="org.apache.kafka" level="WARN"/>
   <!-- The bench asks for a new topic until it is there; each time its client calls that an error. -->
   <logger name="org.apache.kafka.clients.admin.internals" level="OFF"/>
+  <!-- The configuration's error names an unreadable file in one line. -->
+  <logger name="org.apache.kafka.common.config.provider" level="OFF"/>
   <logger name="org.apache.ratis" level="WARN"/>
   <!-- One line with a trace for each attempt to reach a voter that is away, many times a second. -->
   <logger name="org.apache.ratis.server.leader" level="ERROR"/>

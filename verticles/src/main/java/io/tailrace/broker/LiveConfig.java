@@ -4,6 +4,8 @@ package io.tailrace.broker;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ConfigException;
 import io.tailrace.broker.config.TlsConfig;
+import io.tailrace.client.cli.text.ConfigReferences;
+import io.tailrace.cluster.config.KafkaConfigPolicy;
 import io.tailrace.cluster.config.KafkaKeys;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
@@ -128,12 +130,24 @@ final class LiveConfig implements Supplier<BrokerConfig> {
     }
 
     private synchronized void read(Map<String, String> set) {
-        setAtRunTime = set;
+        setAtRunTime = withoutReferences(set);
         try {
-            apply(atStart.with(set));
+            apply(atStart.with(setAtRunTime));
         } catch (ConfigException impossible) {
             LOG.warn("ignored settings that were changed at run time: {}", impossible.getMessage());
         }
+    }
+
+    /** Drops values with references, which older releases have accepted, so that the other settings still apply. */
+    private static Map<String, String> withoutReferences(Map<String, String> set) {
+        Map<String, String> usable = new HashMap<>(set);
+        set.forEach((name, value) -> {
+            if (ConfigReferences.isIn(value)) {
+                LOG.warn("ignored the dynamic setting {}: {}", name, KafkaConfigPolicy.NO_REFERENCES);
+                usable.remove(name);
+            }
+        });
+        return usable;
     }
 
     private void apply(BrokerConfig changed) {

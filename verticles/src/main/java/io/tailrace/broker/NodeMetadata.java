@@ -68,7 +68,8 @@ final class NodeMetadata {
         this.config = config;
         this.links = links;
         ConfigSchema keys = ConfigSchema.of(BrokerKeys.defineGroupDefaults(KnownKeys.definition()));
-        this.properties = new NodeProperties(config.node().id(), keys, config.explicit());
+        this.properties = new NodeProperties(
+                config.node().id(), ConfigSchema.of(config.resolved().hideIn(keys.definition())), config.explicit());
         this.directory = claimed.get(0);
         this.directoryIds = claimed.stream().map(MetaProperties::directoryId).toList();
         this.log = links.metadataLog(directory);

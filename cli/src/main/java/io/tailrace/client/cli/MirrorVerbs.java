@@ -197,6 +197,7 @@ final class MirrorVerbs {
         Map<String, String> properties = new HashMap<>();
         call.value("--source-config").ifPresent(file -> properties.putAll(PropertyFile.read(Path.of(file))));
         properties.putAll(call.pairs("--source-property"));
+        PropertyFile.resolve(properties, call.environment());
         properties.computeIfPresent("security.protocol", (key, written) -> Server.protocol(written));
         if (call.has("--source-ca")) {
             Path file = Path.of(call.value("--source-ca").orElseThrow());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.cli;
 
+import io.tailrace.client.cli.text.ConfigReferences;
 import io.tailrace.client.cli.text.DidYouMean;
 import io.tailrace.client.cli.text.Table;
 import io.tailrace.client.cli.wire.CommandException;
@@ -87,7 +88,7 @@ final class Profiles {
     private static int set(TypedCommand call) throws IOException {
         Path folder = folder(call.environment());
         Path file = file(folder, call.word(0));
-        Server server = Server.of(call, Files.exists(file) ? PropertyFile.read(file) : Map.of(), true);
+        Server server = Server.of(call, Files.exists(file) ? PropertyFile.read(file) : Map.of(), true, false);
         Properties properties = new Properties();
         properties.putAll(server.properties());
         // The profile is used from any directory.
@@ -108,9 +109,11 @@ final class Profiles {
                 call, "profile " + call.word(0) + ": " + properties.getProperty(Server.SERVERS) + " (" + file + ")");
     }
 
-    /** An empty value means that there is no file. */
+    /** An empty value means that there is no file. A reference is resolved when the profile is used. */
     private static String absolute(String path) {
-        return path.isBlank() ? path : Path.of(path.strip()).toAbsolutePath().toString();
+        return path.isBlank() || ConfigReferences.isIn(path)
+                ? path
+                : Path.of(path.strip()).toAbsolutePath().toString();
     }
 
     private static int use(TypedCommand call) throws IOException {

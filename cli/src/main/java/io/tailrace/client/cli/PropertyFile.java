@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.cli;
 
+import io.tailrace.client.cli.text.ConfigReferences;
 import io.tailrace.client.cli.text.TextFile;
 import io.tailrace.client.cli.wire.CommandException;
 import java.io.IOException;
@@ -21,5 +22,24 @@ final class PropertyFile {
         } catch (IOException | IllegalArgumentException unreadable) {
             throw new CommandException("cannot read " + file + ": " + unreadable.getMessage(), unreadable);
         }
+    }
+
+    /**
+     * Resolves the references in client properties, and removes the providers' settings. As in Kafka's clients, all
+     * values are plain text unless {@code config.providers} is set.
+     */
+    static void resolve(Map<String, String> properties, Map<String, String> environment) {
+        if (!properties.containsKey(ConfigReferences.PROVIDERS)) {
+            return;
+        }
+        ConfigReferences references = new ConfigReferences(properties, environment);
+        properties.keySet().removeIf(key -> key.startsWith(ConfigReferences.PROVIDERS));
+        properties.replaceAll((key, value) -> {
+            try {
+                return references.resolve(value);
+            } catch (IllegalArgumentException e) {
+                throw new CommandException(key + ": " + e.getMessage(), e);
+            }
+        });
     }
 }

@@ -48,7 +48,8 @@ record Server(List<Address> brokers, Map<String, String> properties) {
         return of(
                 call,
                 Profiles.chosen(call).map(name -> Profiles.read(call, name)).orElse(Map.of()),
-                call.has("--profile"));
+                call.has("--profile"),
+                true);
     }
 
     /**
@@ -56,8 +57,9 @@ record Server(List<Address> brokers, Map<String, String> properties) {
      *
      * @param isNamed whether the profile was selected on the command line; its address then overrides
      *     {@code TAILRACE_SERVER}
+     * @param resolves whether references to config providers are replaced by their text, which a profile must not store
      */
-    static Server of(TypedCommand call, Map<String, String> profile, boolean isNamed) {
+    static Server of(TypedCommand call, Map<String, String> profile, boolean isNamed, boolean resolves) {
         Map<String, String> properties = new HashMap<>(profile);
         String variable = call.environment().getOrDefault("TAILRACE_SERVER", "");
         if (!variable.isBlank() && !(isNamed && profile.containsKey(SERVERS))) {
@@ -65,6 +67,9 @@ record Server(List<Address> brokers, Map<String, String> properties) {
         }
         call.value("--command-config").ifPresent(file -> properties.putAll(PropertyFile.read(Path.of(file))));
         properties.putAll(call.pairs("--property"));
+        if (resolves) {
+            PropertyFile.resolve(properties, call.environment());
+        }
         call.value("--server").ifPresent(servers -> properties.put(SERVERS, servers));
         call.value("--registry").ifPresent(url -> properties.put(Registry.URL, url));
         properties.computeIfPresent("security.protocol", (key, written) -> protocol(written));

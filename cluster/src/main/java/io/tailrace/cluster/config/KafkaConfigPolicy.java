@@ -16,6 +16,7 @@ import java.util.regex.PatternSyntaxException;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigDef.Type;
 import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.config.ConfigTransformer;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -28,6 +29,10 @@ import org.apache.kafka.common.protocol.Errors;
  * ({@link KafkaKeys}) are checked as in Kafka.
  */
 public final class KafkaConfigPolicy implements ConfigPolicy {
+
+    /** The reason why a dynamic setting must not refer to a config provider. */
+    public static final String NO_REFERENCES =
+            "references such as ${file:...} are resolved only in the node's own configuration; set the value itself";
 
     private static final Pattern SECURITY_KEY = Pattern.compile(
             "(listener\\.name\\.|(.+\\.)?(ssl|sasl)\\.|authorizer\\.|principal\\.|password\\.|delegation\\.|super\\.users).*");
@@ -113,7 +118,9 @@ public final class KafkaConfigPolicy implements ConfigPolicy {
         TreeSet<String> ofListeners = new TreeSet<>();
         TreeSet<String> ofNodes = new TreeSet<>();
         for (String name : overrides.keySet()) {
-            if (KafkaKeys.isForOneListener(name)) {
+            if (ConfigTransformer.DEFAULT_PATTERN.matcher(overrides.get(name)).find()) {
+                return Outcome.refused(Errors.INVALID_REQUEST, name + ": " + NO_REFERENCES);
+            } else if (KafkaKeys.isForOneListener(name)) {
                 ofListeners.add(name);
             } else if (BrokerKeys.isDynamic(name)) {
                 if (everyNode && KafkaKeys.isForOneNode(name)) {

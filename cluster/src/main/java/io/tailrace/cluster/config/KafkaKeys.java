@@ -24,6 +24,7 @@ import org.apache.kafka.common.config.ConfigDef.Importance;
 import org.apache.kafka.common.config.ConfigDef.Type;
 import org.apache.kafka.common.config.ConfigDef.ValidString;
 import org.apache.kafka.common.config.ConfigDef.Validator;
+import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,6 +82,15 @@ public final class KafkaKeys {
     /** Returns true if Kafka has such a key, for the node or for one listener. */
     public static boolean isKnown(String name) {
         return SCOPES.containsKey(plain(name));
+    }
+
+    /** Returns true if Kafka has such a key, and the value has its type and is within its bounds. */
+    public static boolean accepts(String name, String value) {
+        try {
+            return isKnown(name) && SCHEMA.parse(plain(name), value) != null;
+        } catch (ConfigException e) {
+            return false;
+        }
     }
 
     /** Returns true if Kafka allows the key to be set at run time. */

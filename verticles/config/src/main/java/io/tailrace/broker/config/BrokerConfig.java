@@ -11,6 +11,7 @@ import java.util.stream.Stream;
  *
  * @param explicit the keys that were set in any layer above the defaults, as text; DescribeConfigs reports them as
  *     static configuration
+ * @param resolved the parts of {@code explicit} that config providers have supplied
  * @param warnings messages for the operator, such as about keys without effect, one line each
  */
 public record BrokerConfig(
@@ -27,6 +28,7 @@ public record BrokerConfig(
         HttpConfig http,
         SecurityConfig security,
         Map<String, String> explicit,
+        ResolvedValues resolved,
         List<String> warnings) {
 
     /** Returns the topics in which coordinators and the schema registry keep their state. */
@@ -48,7 +50,7 @@ public record BrokerConfig(
      */
     public BrokerConfig with(Map<String, String> setAtRunTime) {
         BrokerConfig changed =
-                new ConfigLoader().overrides(explicit).runTime(setAtRunTime).load();
+                new ConfigLoader().loaded(this).runTime(setAtRunTime).load();
         List<String> news = changed.warnings.stream()
                 .filter(line -> line.contains(" from " + ConfigLoader.AT_RUN_TIME + " "))
                 .toList();
@@ -66,6 +68,7 @@ public record BrokerConfig(
                 changed.http,
                 changed.security,
                 changed.explicit,
+                resolved,
                 news);
     }
 

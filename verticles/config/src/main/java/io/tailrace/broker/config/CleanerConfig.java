@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
+import io.netty.util.internal.PlatformDependent;
 import io.tailrace.broker.log.CleanerRules;
 import java.util.List;
 import org.apache.kafka.common.config.ConfigDef.Type;
@@ -12,14 +13,13 @@ public record CleanerConfig(boolean isEnabled, CleanerRules rules) {
             Key.flag("log.cleaner.enable", true, "Whether topics with cleanup.policy=compact are compacted.");
     static final Key<Long> BACKOFF = Key.number(
             "log.cleaner.backoff.ms", 15_000, 0, "milliseconds", "How long compaction pauses when no log needs it.");
-    static final Key<Integer> MAP = Key.integer(
+    static final Key<Long> MAP = Key.number(
             "log.cleaner.dedupe.buffer.size",
             32 << 20,
             1 << 20,
-            1 << 30,
             "bytes",
             "Maximum off-heap memory for compaction's key map, at 24 bytes plus 10 % per key. A log with more new keys uses"
-                    + " a temporary file of 24 bytes per record.");
+                    + " a temporary file of 24 bytes per record. The map gets at most 1 GiB, and half of the direct memory.");
     static final Key<Double> RATE = new Key<>(
             "log.cleaner.io.max.bytes.per.second",
             Type.DOUBLE,
@@ -28,7 +28,9 @@ public record CleanerConfig(boolean isEnabled, CleanerRules rules) {
             "Maximum read rate of compaction. It writes no more than it reads.",
             text -> {
                 double value = Double.parseDouble(text);
-                Key.require(value >= 1);
+                if (!(value >= 1)) {
+                    throw new Key.OutOfRangeException(value > 0 ? 1 : Double.MAX_VALUE);
+                }
                 return value;
             });
 
@@ -36,6 +38,18 @@ public record CleanerConfig(boolean isEnabled, CleanerRules rules) {
 
     static CleanerConfig from(Settings settings) {
         return new CleanerConfig(
-                settings.get(ENABLE), new CleanerRules(settings.get(BACKOFF), settings.get(MAP), settings.get(RATE)));
+                settings.get(ENABLE), new CleanerRules(settings.get(BACKOFF), mapBytes(settings), settings.get(RATE)));
+    }
+
+    /** Kafka keeps this map on a heap of many gigabytes, so its files may ask for more than the node has. */
+    private static int mapBytes(Settings settings) {
+        long wanted = settings.get(MAP);
+        long usual = Long.parseLong(MAP.fallback());
+        long max = wanted <= usual ? usual : Math.clamp(PlatformDependent.maxDirectMemory() / 2, usual, 1L << 30);
+        if (wanted > max) {
+            settings.warning(
+                    MAP.name() + " = " + wanted + " is above 1 GiB or half of the direct memory; using " + max);
+        }
+        return (int) Math.min(wanted, max);
     }
 }

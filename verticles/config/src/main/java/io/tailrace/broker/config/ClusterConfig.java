@@ -271,7 +271,9 @@ public record ClusterConfig(
             String secret) {
         long heartbeatMs = settings.get(HEARTBEAT);
         if (settings.get(SESSION) < 2 * heartbeatMs) {
-            settings.problem("broker.session.timeout.ms must be at least twice broker.heartbeat.interval.ms");
+            heartbeatMs = settings.get(SESSION) / 2;
+            settings.warning("broker.session.timeout.ms must be at least twice broker.heartbeat.interval.ms; using an"
+                    + " interval of " + heartbeatMs);
         }
         return new ClusterConfig(
                 listener,

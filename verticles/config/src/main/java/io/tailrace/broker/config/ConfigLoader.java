@@ -1,15 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
+import io.smallrye.config.ConfigValue;
 import io.smallrye.config.EnvConfigSource;
 import io.smallrye.config.PropertiesConfigSource;
 import io.smallrye.config.SmallRyeConfig;
 import io.smallrye.config.SmallRyeConfigBuilder;
+import io.tailrace.client.cli.text.ConfigReferences;
 import io.tailrace.client.cli.text.DidYouMean;
+import io.tailrace.cluster.config.KafkaConfigPolicy;
+import io.tailrace.cluster.config.KafkaKeys;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +25,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.eclipse.microprofile.config.ConfigValue;
 import org.eclipse.microprofile.config.spi.ConfigSource;
 
 /**
@@ -51,14 +56,17 @@ public final class ConfigLoader {
             KAFKA_VARIABLES);
 
     private static final int FILE = 100;
-    private static final int DERIVED = 140;
     private static final int KAFKA_ENVIRONMENT = 150;
     private static final int ENVIRONMENT = 200;
     private static final int OVERRIDES = 300;
+    private static final int RESOLVED = 350;
     private static final int RUN_TIME = 400;
     private static final int FOUND = 500;
 
     private static final String FROM_KAFKA_VARIABLES = "the environment (KAFKA_ variables)";
+
+    private static final String FROM_OVERRIDES = "--override";
+    private static final String FROM_LOADED = "the node's configuration";
 
     /** The source name of dynamic settings, for messages. */
     static final String AT_RUN_TIME = "kafka-configs.sh";
@@ -69,6 +77,13 @@ public final class ConfigLoader {
 
     private final List<ConfigSource> sources = new ArrayList<>();
     private final Map<String, String> written = new TreeMap<>();
+    private final Set<String> files = new HashSet<>();
+
+    /** The variable that has set each key, if any. */
+    private final Map<String, String> variableOf = new HashMap<>();
+
+    private Map<String, String> environment = System.getenv();
+    private ResolvedValues resolved = ResolvedValues.NONE;
     private boolean inContainer;
 
     /**
@@ -77,6 +92,7 @@ public final class ConfigLoader {
      * @throws ConfigException if it cannot be read
      */
     public ConfigLoader file(Path file) {
+        files.add(file.toString());
         return add(PropertiesFile.read(file), file.toString(), FILE);
     }
 
@@ -85,8 +101,10 @@ public final class ConfigLoader {
      * container image, the {@code KAFKA_} variables of Kafka's images apply too, with lower priority.
      */
     public ConfigLoader environment(Map<String, String> variables) {
+        environment = variables;
         if (readsKafkaVariables(variables)) {
             inContainer = true;
+            variableOf.putAll(KafkaVariables.byKey(variables.keySet()));
             add(KafkaVariables.keys(variables), FROM_KAFKA_VARIABLES, KAFKA_ENVIRONMENT);
         }
         Map<String, String> ours = new HashMap<>();
@@ -98,6 +116,7 @@ public final class ConfigLoader {
                 ours.put(variable.substring(PREFIX.length()), value);
                 String name = names.getOrDefault(variable, Key.nameLike(variable));
                 written.put(name, "the environment (" + variable + ")");
+                variableOf.put(name, variable);
             }
         });
         sources.add(new EnvConfigSource(ours, ENVIRONMENT));
@@ -111,7 +130,13 @@ public final class ConfigLoader {
 
     /** Adds the highest static layer: {@code --override key=value}, or the settings of an embedding program. */
     public ConfigLoader overrides(Map<String, String> values) {
-        return add(values, "--override", OVERRIDES);
+        return add(values, FROM_OVERRIDES, OVERRIDES);
+    }
+
+    /** Adds the static settings of an earlier load, whose names are checked and whose references are resolved. */
+    ConfigLoader loaded(BrokerConfig config) {
+        resolved = config.resolved();
+        return add(config.explicit(), FROM_LOADED, OVERRIDES);
     }
 
     /** Adds the dynamic settings, which override all other layers. */
@@ -131,16 +156,21 @@ public final class ConfigLoader {
      * @throws ConfigException naming every key that is unknown or has a value that is not allowed
      */
     public BrokerConfig load() {
+        resolveReferences();
         if (inContainer) {
             matchListeners();
         }
+        return read();
+    }
+
+    private BrokerConfig read() {
         SmallRyeConfig layered = layered();
         Settings settings = new Settings(name -> find(layered, name));
         if (find(layered, NodeConfig.ID.name())
                 .filter(id -> id.value().strip().equals("-1"))
                 .isPresent()) {
             add(Map.of(NodeConfig.ID.name(), ownNumber(settings)), "the number of this node", FOUND);
-            return load();
+            return read();
         }
         checkNames(settings);
         StorageConfig storage = StorageConfig.from(settings);
@@ -164,8 +194,9 @@ public final class ConfigLoader {
                 ClusterConfig.from(settings),
                 http,
                 SecurityConfig.from(settings, all),
-                explicit(layered),
-                settings.warnings());
+                explicit(layered, settings),
+                resolved,
+                resolved.hideIn(settings.warnings()));
         if (config.cluster().isClustered()) {
             config.listeners().refuseUnknownPorts(settings);
         } else if (!config.node().stores()) {
@@ -173,9 +204,60 @@ public final class ConfigLoader {
                     + " controller.quorum.bootstrap.servers");
         }
         if (!settings.problems().isEmpty()) {
-            throw new ConfigException(settings.problems());
+            throw new ConfigException(resolved.hideIn(settings.problems()));
         }
         return config;
+    }
+
+    /**
+     * Resolves the references in the static settings. It rejects those in dynamic settings, because a client could
+     * otherwise read the node's files and variables.
+     */
+    private void resolveReferences() {
+        SmallRyeConfig layered = layered();
+        Map<String, String> values = new TreeMap<>();
+        written.forEach((name, source) -> {
+            String value = layered.getConfigValue(name).getValue();
+            if (value != null && !source.equals(FROM_LOADED)) {
+                values.put(name, value);
+            }
+        });
+        ConfigReferences references = new ConfigReferences(values, environment);
+        List<String> problems = new ArrayList<>();
+        Map<String, String> replaced = new HashMap<>();
+        values.forEach((name, value) -> {
+            String source = written.get(name);
+            if (!ConfigReferences.isIn(value) || isReferencedVariable(name, values.values())) {
+                return;
+            } else if (AT_RUN_TIME.equals(source)) {
+                problems.add(name + " from " + source + ": " + KafkaConfigPolicy.NO_REFERENCES);
+                return;
+            }
+            try {
+                replaced.put(name, references.resolve(value));
+            } catch (IllegalArgumentException e) {
+                problems.add(name + " from " + source + ": " + e.getMessage());
+            }
+        });
+        if (!problems.isEmpty()) {
+            throw new ConfigException(problems);
+        }
+        if (!replaced.isEmpty()) {
+            written.keySet().removeIf(name -> isReferencedVariable(name, values.values()));
+            sources.add(new PropertiesConfigSource(replaced, "config providers", RESOLVED));
+            Set<String> keys = new HashSet<>(replaced.keySet());
+            replaced.keySet().forEach(name -> keys.add(KnownKeys.ALIASES.getOrDefault(name, name)));
+            resolved = new ResolvedValues(Set.copyOf(keys), references.resolved());
+        }
+    }
+
+    /** Returns true if the key is only the name of a variable that a reference reads, such as KAFKA_SECRET. */
+    private boolean isReferencedVariable(String name, Collection<String> values) {
+        String variable = variableOf.get(name);
+        return variable != null
+                && KnownKeys.find(name).isEmpty()
+                && !KafkaKeys.isKnown(name)
+                && values.stream().anyMatch(value -> value.contains(":" + variable + "}"));
     }
 
     private static String ownNumber(Settings settings) {
@@ -194,18 +276,28 @@ public final class ConfigLoader {
 
     /** As in Kafka's images, adapts {@code listeners} if only {@code advertised.listeners} is set, and vice versa. */
     private void matchListeners() {
-        SmallRyeConfig layered = layered();
-        ConfigValue bound = layered.getConfigValue(ListenersConfig.LISTENERS.name());
-        ConfigValue advertised = layered.getConfigValue(ListenersConfig.ADVERTISED.name());
+        ConfigValue bound = withWrittenOrdinal(ListenersConfig.LISTENERS.name());
+        ConfigValue advertised = withWrittenOrdinal(ListenersConfig.ADVERTISED.name());
         if (advertised.getSourceOrdinal() == KAFKA_ENVIRONMENT && bound.getSourceOrdinal() < KAFKA_ENVIRONMENT) {
             String usual = Objects.requireNonNullElse(bound.getValue(), ListenersConfig.LISTENERS.fallback());
             KafkaVariables.listeners(advertised.getValue(), usual)
                     .ifPresent(derived ->
-                            add(Map.of(ListenersConfig.LISTENERS.name(), derived), FROM_KAFKA_VARIABLES, DERIVED));
+                            add(Map.of(ListenersConfig.LISTENERS.name(), derived), FROM_KAFKA_VARIABLES, FOUND));
         } else if (advertised.getSourceOrdinal() == FILE && bound.getSourceOrdinal() > FILE) {
             String fitting = KafkaVariables.advertised(advertised.getValue(), bound.getValue());
-            add(Map.of(ListenersConfig.ADVERTISED.name(), fitting), FROM_KAFKA_VARIABLES, DERIVED);
+            add(Map.of(ListenersConfig.ADVERTISED.name(), fitting), FROM_KAFKA_VARIABLES, FOUND);
         }
+    }
+
+    /** Returns a key's resolved value, with the ordinal of the layer in which the operator wrote it. */
+    private ConfigValue withWrittenOrdinal(String name) {
+        return new SmallRyeConfigBuilder()
+                .withSources(sources.stream()
+                        .filter(source -> source.getOrdinal() != RESOLVED)
+                        .toList())
+                .build()
+                .getConfigValue(name)
+                .withValue(layered().getConfigValue(name).getValue());
     }
 
     /** Rejects unknown keys, and warns about Kafka's keys that have no effect here. */
@@ -218,12 +310,14 @@ public final class ConfigLoader {
                         + " does nothing: it is read when the node starts, from the node's own configuration");
             }
             if (KnownKeys.find(name).isPresent()
+                    || source.equals(FROM_LOADED)
+                    || (name.startsWith(ConfigReferences.PROVIDERS) && !source.equals(AT_RUN_TIME))
                     || SecurityConfig.isOfListener(name)
                     || NetworkConfig.isOfListener(name)) {
                 return;
             }
             Optional<String> protection = ForeignKeys.protection(name);
-            Optional<String> harmless = ForeignKeys.harmless(name);
+            Optional<String> harmless = ForeignKeys.harmless(name, settings.text(name));
             if (harmless.isPresent()) {
                 idle.computeIfAbsent(" from " + source + " %s nothing: " + harmless.get(), alike -> new ArrayList<>())
                         .add(name);
@@ -234,12 +328,13 @@ public final class ConfigLoader {
                 settings.problem(
                         name + " from " + source + ": " + protection.get() + "; remove the key to run without it");
             } else {
+                Optional<String> closest = DidYouMean.closest(name, KnownKeys.names());
                 String unknown = name + " from " + source + ": there is no such key"
-                        + DidYouMean.closest(name, KnownKeys.names())
-                                .map(meant -> "; did you mean " + meant + "?")
+                        + closest.map(meant -> "; did you mean " + meant + "?")
                                 .orElse("; conf/tailrace.properties lists them all");
-                if (source.equals(FROM_KAFKA_VARIABLES)) {
-                    settings.warning(unknown); // Kafka's images ignore unknown names, so files for them often have some
+                if (source.equals(FROM_KAFKA_VARIABLES)
+                        || (files.contains(source) && ForeignKeys.mayBeOfKafka(name, closest))) {
+                    settings.warning(unknown); // Kafka ignores unknown names, so files for it often have some
                 } else {
                     settings.problem(unknown);
                 }
@@ -262,12 +357,11 @@ public final class ConfigLoader {
     }
 
     /** Returns all keys that were set, including those without effect here, so that DescribeConfigs reports them. */
-    private Map<String, String> explicit(SmallRyeConfig layered) {
+    private Map<String, String> explicit(SmallRyeConfig layered, Settings settings) {
         Stream<String> others =
                 written.keySet().stream().filter(name -> KnownKeys.find(name).isEmpty());
         return Stream.concat(KnownKeys.names().stream(), others)
                 .filter(name -> find(layered, name).isPresent())
-                .collect(Collectors.toUnmodifiableMap(
-                        name -> name, name -> find(layered, name).orElseThrow().value()));
+                .collect(Collectors.toUnmodifiableMap(name -> name, settings::text));
     }
 }

@@ -35,7 +35,7 @@ public record FetchConfig(int maxBytes, int sessions, boolean byRack) {
             "Where consumers read: from leaders, or from an in-sync replica in their own rack (client.rack, broker.rack;"
                     + " KIP-392). Use the same value on all nodes. Other classes cannot be loaded.",
             text -> {
-                Key.require(text.equals(LEADER_SELECTOR) || text.equals(RACK_SELECTOR));
+                Key.require(text.isEmpty() || text.equals(LEADER_SELECTOR) || text.equals(RACK_SELECTOR));
                 return text;
             });
 

@@ -26,6 +26,17 @@ final class ForeignKeys {
     private static final String OWN_THREADS = "Tailrace has event loops and shards instead of thread pools";
 
     private static final List<Family> HARMLESS = List.of(
+            Family.of(
+                    "(advertised\\.)?(port|host\\.name)|security\\.protocol|control\\.plane\\.listener\\.name",
+                    "there is no such key in Kafka 4 either; use listeners and advertised.listeners"),
+            Family.of(
+                    "password\\.encoder\\..*|delegation\\.token\\.master\\.key|sasl\\.mechanism",
+                    "a broker of Kafka 4 ignores it too"),
+            Family.of(
+                    "sasl\\.jaas\\.config",
+                    "as in Kafka, the key must be listener.name.NAME.MECHANISM.sasl.jaas.config"),
+            Family.of("delegation\\.token\\.expiry\\.check\\.interval\\.ms", "each login checks the token's expiry"),
+            Family.of("[a-z0-9-]+\\.sasl\\.login\\..*", "nodes do not log in to one another by SASL"),
             Family.of("sasl\\.kerberos\\..*", "a node checks tickets with its keytab, and needs no ticket of its own"),
             Family.of(
                     "sasl\\.(login|oauthbearer)\\..*|sasl\\.client\\..*|sasl\\.server\\.max\\.receive\\.size",
@@ -55,7 +66,8 @@ final class ForeignKeys {
             Family.of("transaction.*|transactional.*|producer\\.id\\..*", "this part of transactions is not supported"),
             Family.of("remote\\..*|rlmm\\..*", "tiered storage needs only remote.storage.to"),
             Family.of(
-                    "metrics?\\..*|kafka\\.metrics\\..*|auto\\.include\\.jmx\\.reporter|telemetry\\..*|client\\.metrics\\..*",
+                    "metrics?\\..*|kafka\\.metrics\\..*|auto\\.include\\.jmx\\.reporter|telemetry\\..*|client\\.metrics\\..*"
+                            + "|cruise\\.control\\..*",
                     "metrics are served at /metrics, and by JMX if JMX_PORT is set"),
             Family.of(
                     "(.*\\.)?purgatory\\..*|fetch\\.purgatory.*|delete\\.records\\.purgatory.*|producer\\.purgatory.*",
@@ -80,10 +92,37 @@ final class ForeignKeys {
 
     private static final Pattern OF_LISTENER = Pattern.compile("listener\\.name\\.[^.]+\\.(.+)");
 
+    /** The prefixes of Tailrace's own keys. */
+    private static final Pattern OWN = Pattern.compile("(http|cluster|backup|audit|node)\\..*");
+
+    private static final String DEFAULT_PRINCIPALS =
+            "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder";
+
     private ForeignKeys() {}
 
+    /**
+     * Returns true if an unknown key may stem from a file of Kafka or its plug-ins. Returns false for a likely typo in
+     * a key of Tailrace or of security.
+     *
+     * @param closest the most similar supported key, if any
+     */
+    static boolean mayBeOfKafka(String name, Optional<String> closest) {
+        return !OWN.matcher(name).matches()
+                && closest.map(meant ->
+                                KafkaKeys.isKnown(meant) && protection(meant).isEmpty())
+                        .orElse(true);
+    }
+
     /** Returns the reason why a Kafka key has no effect, if it is safe to ignore. */
-    static Optional<String> harmless(String name) {
+    static Optional<String> harmless(String name, String value) {
+        boolean isDefault = value.isBlank() || value.strip().equals(DEFAULT_PRINCIPALS);
+        return harmless(name)
+                .or(() -> KafkaKeys.isKnown(name) && isDefault
+                        ? Optional.of("it has the default value")
+                        : Optional.empty());
+    }
+
+    private static Optional<String> harmless(String name) {
         Matcher ofListener = OF_LISTENER.matcher(name);
         if (ofListener.matches()) {
             return ofListener.group(1).equals("max.connections")

@@ -79,6 +79,13 @@ final class KafkaVariables {
         return keys;
     }
 
+    /** Returns the names of Kafka's variables by their keys. */
+    static Map<String, String> byKey(Set<String> variables) {
+        return variables.stream()
+                .filter(variable -> variable.startsWith(PREFIX))
+                .collect(Collectors.toMap(KafkaVariables::key, variable -> variable, (first, second) -> first));
+    }
+
     private static String password(String variable, Path file) {
         try {
             return TextFile.read(file).text().replaceFirst("[\r\n]+$", "");

@@ -20,24 +20,41 @@ import org.apache.kafka.common.config.ConfigDef.Type;
  */
 public record Key<T>(String name, Type type, String fallback, String allowed, String doc, Function<String, T> parse) {
 
+    /** Thrown by {@link #parse} for a number outside the key's range. */
+    static final class OutOfRangeException extends IllegalArgumentException {
+
+        private static final long serialVersionUID = 1L;
+
+        /** A valid value that can take the number's place. */
+        final String substitute;
+
+        OutOfRangeException(Object substitute) {
+            this.substitute = substitute.toString();
+        }
+    }
+
     static Key<Integer> integer(String name, int fallback, int lowest, String unit, String doc) {
         return integer(name, fallback, lowest, Integer.MAX_VALUE, unit, doc);
     }
 
     static Key<Integer> integer(String name, int fallback, int lowest, int highest, String unit, String doc) {
         return new Key<>(name, Type.INT, Integer.toString(fallback), range(lowest, highest, unit), doc, text -> {
-            int value = Integer.parseInt(text);
-            require(value >= lowest && value <= highest);
-            return value;
+            return (int) within(Long.parseLong(text), lowest, highest, fallback);
         });
     }
 
     static Key<Long> number(String name, long fallback, long lowest, String unit, String doc) {
         return new Key<>(name, Type.LONG, Long.toString(fallback), range(lowest, Long.MAX_VALUE, unit), doc, text -> {
-            long value = Long.parseLong(text);
-            require(value >= lowest);
-            return value;
+            return within(Long.parseLong(text), lowest, Long.MAX_VALUE, fallback);
         });
+    }
+
+    /** Checks a range. The substitute is the nearest valid number, or the default for a negative one, which has no meaning. */
+    private static long within(long value, long lowest, long highest, long fallback) {
+        if (value < lowest || value > highest) {
+            throw new OutOfRangeException(value < 0 ? fallback : Math.clamp(value, lowest, highest));
+        }
+        return value;
     }
 
     static Key<Boolean> flag(String name, boolean fallback, String doc) {

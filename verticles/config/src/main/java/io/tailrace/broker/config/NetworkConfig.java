@@ -79,7 +79,11 @@ public record NetworkConfig(
             "Maximum new connections per second on this node, or on one listener with the prefix listener.name.NAME. Excess"
                     + " connections wait up to 5 seconds and are then closed.");
     static final Key<Long> IDLE = Key.number(
-            "connections.max.idle.ms", 600_000, 0, "milliseconds", "Idle time after which a connection is closed.");
+            "connections.max.idle.ms",
+            600_000,
+            -1,
+            "milliseconds",
+            "Idle time after which a connection is closed; -1 for never.");
     static final Key<Integer> BACKLOG = Key.integer(
             "socket.listen.backlog.size", 1024, 1, "connections", "Maximum connections that wait to be accepted.");
     static final Key<Integer> DRAIN = Key.integer(
@@ -138,6 +142,7 @@ public record NetworkConfig(
 
     static NetworkConfig from(Settings settings) {
         long queued = settings.get(QUEUED_MAX);
+        long idleMs = settings.get(IDLE);
         return new NetworkConfig(
                 settings.get(REQUEST_MAX),
                 queued > 0 ? queued : Long.parseLong(QUEUED_MAX.fallback()),
@@ -145,7 +150,7 @@ public record NetworkConfig(
                 settings.get(MAX_CONNECTIONS),
                 settings.get(MAX_PER_IP),
                 settings.get(PER_IP_OVERRIDES),
-                settings.get(IDLE),
+                idleMs < 0 ? Long.MAX_VALUE : idleMs,
                 settings.get(BACKLOG),
                 settings.get(DRAIN),
                 settings.get(SEND_BUFFER),

@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
+import io.tailrace.cluster.config.KafkaKeys;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Reads keys from the layers and collects the problems, so that the operator sees all of them at once.
@@ -25,7 +30,10 @@ final class Settings {
 
     private final Layers layers;
     private final List<String> problems = new ArrayList<>();
-    private final List<String> warnings = new ArrayList<>();
+    private final Set<String> warnings = new LinkedHashSet<>();
+
+    /** The values that replace numbers which only Kafka accepts. */
+    private final Map<String, String> substitutes = new HashMap<>();
 
     Settings(Layers layers) {
         this.layers = layers;
@@ -45,7 +53,16 @@ final class Settings {
         return explicit(key.named("listener.name." + listener.toLowerCase(Locale.ROOT) + "." + key.name()));
     }
 
-    /** Returns the value if a layer sets it. An invalid value is recorded as a problem. */
+    /** Returns the text that is in effect for a key that has been read, or an empty string if no layer sets it. */
+    String text(String name) {
+        return substitutes.getOrDefault(
+                name, layers.find(name).map(Origin::value).orElse(""));
+    }
+
+    /**
+     * Returns the value if a layer sets it. An invalid value is recorded as a problem. A number that Kafka accepts only
+     * causes a warning, so that Kafka's files start a node.
+     */
     <T> Optional<T> explicit(Key<T> key) {
         Optional<Origin> origin = layers.find(key.name());
         if (origin.isEmpty()) {
@@ -57,8 +74,15 @@ final class Settings {
             String message = Objects.requireNonNullElse(bad.getMessage(), "");
             String quotes = origin.get().value().strip().startsWith("\"") ? " (without quotes)" : "";
             String why = bad instanceof NumberFormatException || message.isEmpty() ? "" : " (" + message + ")";
-            problem(key.name() + " = \"" + origin.get().value() + "\" from "
-                    + origin.get().source() + ": must be " + key.allowed() + why + quotes);
+            String text = key.name() + " = \"" + origin.get().value() + "\" from "
+                    + origin.get().source() + ": must be " + key.allowed() + why + quotes;
+            if (bad instanceof Key.OutOfRangeException range
+                    && KafkaKeys.accepts(key.name(), origin.get().value())) {
+                warning(text + "; using " + range.substitute);
+                substitutes.put(key.name(), range.substitute);
+                return Optional.of(key.parse().apply(range.substitute));
+            }
+            problem(text);
             return Optional.empty();
         }
     }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigException;
@@ -21,6 +22,10 @@ import org.apache.kafka.common.config.ConfigException;
  * are not listed here but derived from the topic keys, so that a new topic key gets its broker key automatically.
  */
 final class TopicDefaults {
+
+    /** Kafka takes every negative value of these keys for "no limit". */
+    private static final Set<String> TIME_LIMITS =
+            Set.of("log.retention.ms", "log.retention.minutes", "log.retention.hours");
 
     static final List<Key<?>> KEYS = keys();
 
@@ -79,6 +84,9 @@ final class TopicDefaults {
     private static String check(ConfigKey key, String text) {
         try {
             Object value = ConfigDef.parseType(key.name, text, key.type);
+            if (TIME_LIMITS.contains(key.name) && ((Number) value).longValue() < -1) {
+                throw new Key.OutOfRangeException(-1);
+            }
             if (key.validator != null) {
                 key.validator.ensureValid(key.name, value);
             }
