@@ -8,20 +8,33 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.config.BrokerConfig;
+import io.tailrace.broker.net.RawClient;
 import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
+import java.io.EOFException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import javax.security.auth.Subject;
+import javax.security.auth.login.Configuration;
+import javax.security.auth.login.LoginContext;
+import javax.security.sasl.Sasl;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.types.Password;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.security.JaasContext;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -156,6 +169,43 @@ final class KerberosIT {
         run("kadmin.local", "-q", "ktadd -k service.keytab kafka/localhost");
 
         createTopic("carol", "carol");
+    }
+
+    /** A client retries after a disconnect, but never after SASL_AUTHENTICATION_FAILED. */
+    @Test
+    void aTransientErrorOnlyClosesTheConnection() throws Exception {
+        byte[] token = firstToken("alice");
+        try (RawClient first = present(token)) {
+            assertThat(answer(first).errorCode()).isZero();
+        }
+        try (RawClient replay = present(token)) {
+            assertThatThrownBy(() -> answer(replay)).isInstanceOf(EOFException.class);
+        }
+        try (RawClient garbled = present(new byte[] {1, 2, 3})) {
+            assertThat(answer(garbled).errorCode()).isEqualTo(Errors.SASL_AUTHENTICATION_FAILED.code());
+        }
+    }
+
+    private static byte[] firstToken(String user) throws Exception {
+        Configuration jaas = JaasContext.loadClientContext(Map.of("sasl.jaas.config", new Password(jaas(user, user))))
+                .configuration();
+        LoginContext login = new LoginContext("KafkaClient", null, null, jaas);
+        login.login();
+        return Subject.callAs(login.getSubject(), () -> Sasl.createSaslClient(
+                        new String[] {"GSSAPI"}, null, "kafka", "localhost", Map.of(), null)
+                .evaluateChallenge(new byte[0]));
+    }
+
+    private static RawClient present(byte[] token) throws Exception {
+        RawClient client = new RawClient(Integer.parseInt(address().substring("localhost:".length())));
+        client.send(ApiKeys.SASL_HANDSHAKE, 1, 1, new SaslHandshakeRequestData().setMechanism("GSSAPI"));
+        client.receive();
+        client.send(ApiKeys.SASL_AUTHENTICATE, 1, 2, new SaslAuthenticateRequestData().setAuthBytes(token));
+        return client;
+    }
+
+    private static SaslAuthenticateResponseData answer(RawClient client) throws Exception {
+        return client.receive(ApiKeys.SASL_AUTHENTICATE, 1, 2, new SaslAuthenticateResponseData());
     }
 
     @Test
