@@ -19,6 +19,7 @@ import io.vertx.core.VerticleBase;
 import io.vertx.core.WorkerExecutor;
 import io.vertx.core.net.ServerSSLOptions;
 import java.util.function.IntConsumer;
+import io.tailrace.gateway.log.Workers;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,8 +60,8 @@ public final class GatewayVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        WorkerExecutor pool = vertx.createSharedWorkerExecutor(
-                WORKERS, Math.max(2, Runtime.getRuntime().availableProcessors()));
+        WorkerExecutor pool = new Workers(vertx.createSharedWorkerExecutor(
+                WORKERS, Math.max(2, Runtime.getRuntime().availableProcessors())));
         workers = pool;
         Later later = later();
         LogReads reads = new LogReads(deps.logs(), deps.keys(), deps.metadata(), pool, later);

@@ -43,6 +43,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
+import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -322,7 +323,11 @@ public final class LogReads {
     }
 
     static ReadOutcome<Buffer> unavailable(PartitionKey partition, Throwable failure) {
-        LOG.warn("a read failed; topic={} partition={}", partition.topic(), partition.partition(), failure);
+        if (failure instanceof RejectedExecutionException) {
+            LOG.debug("a read has outlived its event loop; topic={}", partition.topic(), failure);
+        } else {
+            LOG.warn("a read failed; topic={} partition={}", partition.topic(), partition.partition(), failure);
+        }
         return new ReadOutcome.Unavailable<>();
     }
 
