@@ -7,6 +7,7 @@ import io.tailrace.gateway.log.LogReads;
 import io.tailrace.gateway.log.LogSearch;
 import io.tailrace.gateway.log.Publisher;
 import io.tailrace.gateway.log.Tails;
+import io.tailrace.gateway.log.Workers;
 import io.tailrace.gateway.routes.Assets;
 import io.tailrace.gateway.routes.Served;
 import io.tailrace.gateway.server.Listener;
@@ -19,7 +20,6 @@ import io.vertx.core.VerticleBase;
 import io.vertx.core.WorkerExecutor;
 import io.vertx.core.net.ServerSSLOptions;
 import java.util.function.IntConsumer;
-import io.tailrace.gateway.log.Workers;
 import org.jspecify.annotations.Nullable;
 
 /**

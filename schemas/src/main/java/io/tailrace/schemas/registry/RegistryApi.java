@@ -96,6 +96,13 @@ public final class RegistryApi {
         return new Route(line.substring(0, space), RegistryRequest.segments(line.substring(space + 1)), handler);
     }
 
+    /** Returns the method and the path of each route, such as {@code GET /subjects}. */
+    public List<String> routes() {
+        return routes.stream()
+                .map(it -> it.method() + " /" + String.join("/", it.pattern()))
+                .toList();
+    }
+
     /** @throws RegistryException if the request is rejected */
     public RegistryDecision decide(RegistryState state, RegistryRequest request, RegistryRights rights) {
         List<String> path = pathInContext(request);
@@ -146,7 +153,8 @@ public final class RegistryApi {
         return request.path().size() > 2 && request.path().get(0).equals("contexts");
     }
 
-    private static List<String> pathInContext(RegistryRequest request) {
+    /** Returns the segments of a request's path, without those that name a context. */
+    public static List<String> pathInContext(RegistryRequest request) {
         return request.path()
                 .subList(namesContext(request) ? 2 : 0, request.path().size());
     }

@@ -42,8 +42,11 @@ public final class Listener {
 
     private static final int MAX_HEADER_BYTES = 16 * 1024;
 
+    /** The maximum length of a request's address. It has room for the longest key of a token, percent-encoded. */
+    private static final int MAX_LINE_BYTES = 32 * 1024;
+
     /** The header size limit for HTTP/2, which adds 32 bytes for each header to the size (RFC 9113, section 6.5.2). */
-    private static final int MAX_HTTP2_HEADER_BYTES = MAX_HEADER_BYTES + 64 * 32;
+    private static final int MAX_HTTP2_HEADER_BYTES = MAX_LINE_BYTES + MAX_HEADER_BYTES + 64 * 32;
 
     /**
      * The minimum time over which clients' reconnects are spread when the node stops. A restart takes about this long,
@@ -137,6 +140,7 @@ public final class Listener {
                 .setCompressionSupported(false)
                 .setMaxWebSocketFrameSize(limits.frameBytes())
                 .setMaxWebSocketMessageSize(limits.frameBytes())
+                .setMaxInitialLineLength(MAX_LINE_BYTES)
                 .setMaxHeaderSize(MAX_HEADER_BYTES)
                 .setHttp2ClearTextEnabled(false) // no browser supports HTTP/2 without TLS
                 .setTcpNoDelay(true)

@@ -10,10 +10,7 @@ import io.tailrace.schemas.registry.RegistryRights;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 
-/**
- * Checks a registry request against the broker's ACLs. A client with a gateway token for web pages may read schemas,
- * but not change them.
- */
+/** Checks a registry request against the broker's ACLs, and the grants of the client's token. */
 record VisitorRights(Visitor visitor) implements RegistryRights {
 
     private static final int MAX_DETAIL_CHARS = 100;
@@ -25,9 +22,6 @@ record VisitorRights(Visitor visitor) implements RegistryRights {
 
     @Override
     public boolean may(Operation operation, String topic) {
-        if (operation != Operation.DESCRIBE && visitor.token().isPresent()) {
-            throw RegistryError.FORBIDDEN.because("A token for pages cannot change schemas; log in for this request");
-        }
         return visitor.may(AclOperation.fromString(operation.name()), topic);
     }
 

@@ -48,7 +48,7 @@ public record AccessEvent(
                 how + ": " + reason);
     }
 
-    static AccessEvent refusal(Visitor visitor, String operation, String resourceType, String resource) {
+    public static AccessEvent refusal(Visitor visitor, String operation, String resourceType, String resource) {
         return new AccessEvent(
                 visitor.principal(), visitor.host(), operation, resourceType, resource, "AUTHORIZATION_FAILED", "");
     }
@@ -70,6 +70,7 @@ public record AccessEvent(
         return token.hasFirstFormat()
                 ? "reads=" + first.reads() + " writes=" + first.writes() + " topics=" + token.topics()
                         + (first.keys() == null ? "" : " keys=" + first.keyTexts())
+                        + (first.groups().isEmpty() ? "" : " groups=" + first.groups())
                 : "name=" + token.name() + " grants=" + token.grants();
     }
 

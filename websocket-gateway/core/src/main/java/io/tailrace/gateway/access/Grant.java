@@ -16,15 +16,27 @@ import org.jspecify.annotations.Nullable;
  *
  * @param topic a name, or a prefix with a trailing asterisk
  * @param keys the keys of the records that may be read or written; null for all records
+ * @param groups the consumer and share groups in which the topics may be read, as names or prefixes like {@code topic}
  */
-public record Grant(String topic, boolean reads, boolean writes, @Nullable KeyScope keys) {
+public record Grant(String topic, boolean reads, boolean writes, @Nullable KeyScope keys, List<String> groups) {
 
     static final String ANY = "*";
 
+    public Grant {
+        groups = List.copyOf(groups);
+    }
+
     /** Returns the same grant for each topic, or one for all topics if none is named. */
     public static List<Grant> ofEach(List<String> topics, boolean reads, boolean writes, @Nullable KeyScope keys) {
+        return ofEach(topics, reads, writes, keys, List.of());
+    }
+
+    public static List<Grant> ofEach(
+            List<String> topics, boolean reads, boolean writes, @Nullable KeyScope keys, List<String> groups) {
         return (topics.isEmpty() ? List.of(ANY) : topics)
-                .stream().map(topic -> new Grant(topic, reads, writes, keys)).toList();
+                .stream()
+                        .map(topic -> new Grant(topic, reads, writes, keys, groups))
+                        .toList();
     }
 
     boolean covers(AclOperation operation, String name) {
@@ -35,14 +47,27 @@ public record Grant(String topic, boolean reads, boolean writes, @Nullable KeySc
                     case DESCRIBE -> true;
                     default -> false;
                 };
-        return allowed
-                && (topic.endsWith(ANY) ? name.startsWith(topic.substring(0, topic.length() - 1)) : topic.equals(name));
+        return allowed && matches(topic, name);
+    }
+
+    /** A member reads and commits the records of all keys, so a grant for some keys covers no group. */
+    boolean coversGroup(String group, String name) {
+        return keys == null
+                && covers(AclOperation.READ, name)
+                && groups.stream().anyMatch(it -> matches(it, group));
+    }
+
+    private static boolean matches(String pattern, String name) {
+        return pattern.endsWith(ANY)
+                ? name.startsWith(pattern.substring(0, pattern.length() - 1))
+                : pattern.equals(name);
     }
 
     /** Returns the text for the audit log, with an asterisk after each key prefix. */
     @Override
     public String toString() {
-        return topic + ":" + (reads ? "r" : "") + (writes ? "w" : "") + (keys == null ? "" : keyTexts());
+        return topic + ":" + (reads ? "r" : "") + (writes ? "w" : "") + (keys == null ? "" : keyTexts())
+                + (groups.isEmpty() ? "" : " groups=" + groups);
     }
 
     List<String> keyTexts() {

@@ -63,6 +63,9 @@ public record Token(
      */
     private static final String TOPICS_OF_KEYS = "keyTopics";
 
+    /** The field that lists the topics if the token names groups. Older releases would allow all groups, so it differs too. */
+    private static final String TOPICS_OF_GROUPS = "groupTopics";
+
     public Token {
         grants = List.copyOf(grants);
     }
@@ -102,7 +105,8 @@ public record Token(
      */
     public boolean hasFirstFormat() {
         Grant first = grants.getFirst();
-        return name.isEmpty() && grants.equals(Grant.ofEach(topics(), first.reads(), first.writes(), first.keys()));
+        return name.isEmpty()
+                && grants.equals(Grant.ofEach(topics(), first.reads(), first.writes(), first.keys(), first.groups()));
     }
 
     /** Returns the topics that the grants name, or an empty list if the token is valid for all topics. */
@@ -118,17 +122,21 @@ public record Token(
     public Optional<String> seal(Access access) {
         Grant first = grants.getFirst();
         KeyScope keys = first.keys();
+        String topics = keys != null ? TOPICS_OF_KEYS : first.groups().isEmpty() ? TOPICS : TOPICS_OF_GROUPS;
         JsonObject fields = new JsonObject()
                 .put("by", maker)
                 .put("user", user)
                 .put("until", untilMs)
                 .put("at", issuedMs)
-                .put(keys == null ? TOPICS : TOPICS_OF_KEYS, new JsonArray(topics()))
+                .put(topics, new JsonArray(topics()))
                 .put("reads", first.reads())
                 .put("writes", first.writes());
         if (keys != null) {
             fields.put("keys", new JsonArray(Grant.texts(keys.keys())))
                     .put("beginnings", new JsonArray(Grant.texts(keys.beginnings())));
+        }
+        if (!first.groups().isEmpty()) {
+            fields.put("groups", new JsonArray(first.groups()));
         }
         if (!data.equals(NO_DATA)) {
             fields.put("data", new JsonObject(data));
@@ -160,6 +168,7 @@ public record Token(
 
     private static Token read(JsonObject said) {
         boolean limited = said.containsKey(TOPICS_OF_KEYS);
+        boolean hasGroups = said.containsKey(TOPICS_OF_GROUPS);
         return new Token(
                 said.getString("by"),
                 said.getString("user"),
@@ -167,10 +176,11 @@ public record Token(
                 said.getLong("at", 0L),
                 said.getLong("until"),
                 Grant.ofEach(
-                        texts(said, limited ? TOPICS_OF_KEYS : TOPICS),
+                        texts(said, limited ? TOPICS_OF_KEYS : hasGroups ? TOPICS_OF_GROUPS : TOPICS),
                         said.getBoolean("reads"),
                         said.getBoolean("writes"),
-                        limited ? KeyScope.of(texts(said, "keys"), texts(said, "beginnings")) : null),
+                        limited ? KeyScope.of(texts(said, "keys"), texts(said, "beginnings")) : null,
+                        hasGroups ? texts(said, "groups") : List.of()),
                 said.getJsonObject("data", new JsonObject()).encode(),
                 0);
     }
@@ -220,14 +230,14 @@ public record Token(
 
     /** Whether the token allows this operation. The ACLs must allow it too. */
     boolean covers(AclOperation operation, ResourceType type, String resource) {
-        return switch (type) {
-            case TOPIC ->
-                !resource.equals(REVOCATIONS_TOPIC) && grants.stream().anyMatch(it -> it.covers(operation, resource));
-            // A token that is restricted to keys cannot use groups, because a group member reads and commits the
-            // records of all keys.
-            case GROUP -> !hasKeys() && grants.stream().anyMatch(Grant::reads);
-            default -> false;
-        };
+        return type == ResourceType.TOPIC
+                && !resource.equals(REVOCATIONS_TOPIC)
+                && grants.stream().anyMatch(it -> it.covers(operation, resource));
+    }
+
+    /** Returns true if one grant names both this consumer or share group and the topic that its member reads. */
+    public boolean coversGroup(String group, String topic) {
+        return grants.stream().anyMatch(it -> it.coversGroup(group, topic));
     }
 
     private static String text(byte[] bytes) {

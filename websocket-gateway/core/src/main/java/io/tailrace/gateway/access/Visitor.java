@@ -73,11 +73,6 @@ public record Visitor(
         return token.map(it -> it.readableKeys(topic)).orElse(null);
     }
 
-    /** Returns true if the client's token restricts it to certain record keys in at least one topic. */
-    public boolean isLimitedToKeys() {
-        return token.filter(Token::hasKeys).isPresent();
-    }
-
     /**
      * Narrows a subscription's filter to the record keys that the client may read. If that leaves no key, it writes an
      * audit event and returns null.
@@ -141,9 +136,9 @@ public record Visitor(
         return endUser().isEmpty() ? principal.toString() : principal + "\n" + endUser();
     }
 
-    /** Whether the token has expired. */
-    public boolean isOver(long nowMs) {
-        return untilMs <= nowMs;
+    /** Returns the time until the token expires: 0 if it has expired, and {@link #FOREVER} without a token. */
+    public long expiresInMs() {
+        return untilMs == FOREVER ? FOREVER : Math.max(0, untilMs - System.currentTimeMillis());
     }
 
     /** Checks a permission on a topic. */

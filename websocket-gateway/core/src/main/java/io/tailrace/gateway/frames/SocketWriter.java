@@ -21,6 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,6 +84,7 @@ public final class SocketWriter {
     private final ChannelHandlerContext channel;
     private final @Nullable FileDescriptor direct;
     private final Runnable onDrained;
+    private final BooleanSupplier mayWrite;
 
     /** Whether this socket has output that waits in {@link SocketFlusher} to be sent. */
     private boolean departs;
@@ -161,8 +163,12 @@ public final class SocketWriter {
      * @param flusher batches the writes of all sockets on this event loop
      * @param binary whether frames that have a binary form, such as records, use it
      * @param onDrained runs when a full socket accepts bytes again
+     * @param mayWrite is called before each message and before waiting output continues. If it returns false, it must
+     *     have closed the socket
      */
-    public SocketWriter(FrameSocket socket, SocketFlusher flusher, boolean binary, Runnable onDrained) {
+    public SocketWriter(
+            FrameSocket socket, SocketFlusher flusher, boolean binary, Runnable onDrained, BooleanSupplier mayWrite) {
+        this.mayWrite = mayWrite;
         this.socket = socket;
         this.flusher = flusher;
         this.binary = binary;
@@ -245,6 +251,9 @@ public final class SocketWriter {
     }
 
     private void send(Message message) {
+        if (!mayWrite.getAsBoolean()) {
+            return;
+        }
         if (rest != null) {
             if (behind == null) {
                 behind = new ArrayDeque<>();
@@ -339,6 +348,9 @@ public final class SocketWriter {
 
     /** Resumes sending when the socket has become writable again. */
     public void onWritable() {
+        if (!mayWrite.getAsBoolean()) {
+            return;
+        }
         sendRest();
         while (rest == null && behind != null) {
             Message next = behind.remove();

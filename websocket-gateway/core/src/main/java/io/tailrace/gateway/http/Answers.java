@@ -8,11 +8,28 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
+import java.util.function.BooleanSupplier;
 
 /** Writes short HTTP responses. */
 public final class Answers {
 
+    private static final String LOGIN_CHECK = "tailrace.login-check";
+
     private Answers() {}
+
+    /** Sets the check that {@link #confirmLogin} runs. */
+    public static void setLoginCheck(RoutingContext ctx, BooleanSupplier check) {
+        ctx.put(LOGIN_CHECK, check);
+    }
+
+    /**
+     * Returns true if the client is still logged in, and otherwise rejects the request. A request that has waited calls
+     * this before it writes or returns records, because its token may have expired or been revoked meanwhile.
+     */
+    public static boolean confirmLogin(RoutingContext ctx) {
+        BooleanSupplier check = ctx.get(LOGIN_CHECK);
+        return check == null || check.getAsBoolean();
+    }
 
     /**
      * Adds a read-only route, which accepts GET and HEAD. HEAD gets the same response without a body (RFC 9110, section

@@ -45,6 +45,11 @@ public final class Body {
             }
         });
         router.route(method, path).handler(BodyHandler.create(false).setBodyLimit(maxBytes));
+        router.route(method, path).handler(ctx -> {
+            if (Answers.confirmLogin(ctx)) {
+                ctx.next();
+            }
+        });
     }
 
     /**

@@ -69,7 +69,7 @@ public final class LargeAnswer {
     /** Sends a body for which the caller has reserved memory. */
     public static Future<Void> write(RoutingContext ctx, String contentType, Buffer body) {
         HttpServerResponse response = ctx.response();
-        if (response.ended() || response.closed()) {
+        if (response.ended() || response.closed() || !Answers.confirmLogin(ctx)) {
             return Future.succeededFuture();
         }
         response.putHeader("content-type", contentType)

@@ -40,7 +40,7 @@ public final class Refusals {
      * Returns the HTTP methods that are allowed on a path, for the Allow header. They are collected from the routes,
      * because Vert.x Web does not report them.
      */
-    private static String methods(Router router, String path) {
+    public static String methods(Router router, String path) {
         return router.getRoutes().stream()
                 .filter(route -> route.methods() != null && route.getPath() != null)
                 .filter(route -> path.matches(PLACE.matcher(route.getPath()).replaceAll("[^/]+")))

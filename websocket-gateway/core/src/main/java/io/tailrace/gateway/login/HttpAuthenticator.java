@@ -42,7 +42,8 @@ public final class HttpAuthenticator {
      */
     public static final String TOKEN = "token";
 
-    public static final String REVOKED = "the token was revoked";
+    private static final String REVOKED = "the token was revoked";
+    private static final String EXPIRED = "the token has expired; ask for a new one";
 
     private static final String BASIC = "Basic ";
     private static final String BEARER = "Bearer ";
@@ -152,10 +153,12 @@ public final class HttpAuthenticator {
         return access.requiresLogin();
     }
 
-    /** Whether the client has a token that is restricted to some keys. */
-    public boolean isLimitedToKeys(HttpServerRequest request) {
-        String token = token(request);
-        return token != null && find(token).filter(Token::hasKeys).isPresent();
+    /** Returns why the token of a handshake rules out Kafka's protocol; empty if it does not. */
+    public Optional<String> refusalOfKafka(HttpServerRequest request) {
+        return Optional.ofNullable(token(request))
+                .filter(this::minds)
+                .flatMap(this::find)
+                .flatMap(it -> TokenPolicy.refusalOfKafka(it, requiresLogin()));
     }
 
     /**
@@ -212,13 +215,30 @@ public final class HttpAuthenticator {
                             : ""));
         }
         if (token.untilMs() <= System.currentTimeMillis()) {
-            return Future.failedFuture("the token has expired; ask for a new one");
+            return Future.failedFuture(EXPIRED);
         }
         return users.revocations().isRevoked(token) ? Future.failedFuture(REVOKED) : Future.succeededFuture(token);
     }
 
-    public boolean isRevoked(Visitor visitor) {
-        return visitor.token().filter(users.revocations()::isRevoked).isPresent();
+    /**
+     * Returns why a client's login has ended since it was verified, or null while it lasts. Whatever outlives the check
+     * of its token calls this before it accepts or delivers anything.
+     */
+    public @Nullable String whyLoggedOut(Visitor visitor) {
+        if (visitor.expiresInMs() == 0) {
+            return EXPIRED;
+        }
+        Token token = visitor.token().orElse(null);
+        return token != null && users.revocations().isRevoked(token) ? REVOKED : null;
+    }
+
+    /** Returns true while the login of a request lasts. Otherwise it rejects the request. */
+    boolean confirm(HttpServerRequest request, Visitor visitor) {
+        String reason = whyLoggedOut(visitor);
+        if (reason != null && !request.response().headWritten()) {
+            unauthorized(request, reason);
+        }
+        return reason == null;
     }
 
     /** Finds the token in the Authorization header or, for pages that cannot set it, in the sub-protocols or a stream's query. */
@@ -278,10 +298,14 @@ public final class HttpAuthenticator {
         if (why instanceof NotReadyException) {
             Answers.error(request.response(), ErrorCode.UNAVAILABLE, String.valueOf(why.getMessage()));
         } else {
-            request.response().putHeader("www-authenticate", challenge(request));
-            Answers.text(request.response(), UNAUTHORIZED, String.valueOf(why.getMessage()));
+            unauthorized(request, String.valueOf(why.getMessage()));
         }
         request.resume();
+    }
+
+    private void unauthorized(HttpServerRequest request, String reason) {
+        request.response().putHeader("www-authenticate", challenge(request));
+        Answers.text(request.response(), UNAUTHORIZED, reason);
     }
 
     /** Returns the header {@code WWW-Authenticate} for a request that could not log in. */

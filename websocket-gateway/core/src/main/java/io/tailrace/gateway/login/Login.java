@@ -2,6 +2,7 @@
 package io.tailrace.gateway.login;
 
 import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.http.Answers;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.RoutingContext;
@@ -23,13 +24,13 @@ public record Login(HttpAuthenticator authenticator, Optional<LoginResource> els
         HttpServerRequest request = ctx.request();
         Future<Visitor> visitor = authenticator.visitor(request);
         if (visitor.succeeded()) {
-            enter(ctx, visitor.result());
+            admit(ctx, visitor.result());
             return;
         }
         request.pause();
         visitor.onSuccess(known -> {
                     request.resume();
-                    enter(ctx, known);
+                    admit(ctx, known);
                 })
                 .onFailure(why -> {
                     if (elsewhere.isPresent() && elsewhere.get().sendAway(ctx)) {
@@ -38,6 +39,11 @@ public record Login(HttpAuthenticator authenticator, Optional<LoginResource> els
                         authenticator.refuse(request, why);
                     }
                 });
+    }
+
+    private void admit(RoutingContext ctx, Visitor visitor) {
+        Answers.setLoginCheck(ctx, () -> authenticator.confirm(ctx.request(), visitor));
+        enter(ctx, visitor);
     }
 
     public static void enter(RoutingContext ctx, Visitor visitor) {

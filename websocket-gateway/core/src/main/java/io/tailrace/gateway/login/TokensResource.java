@@ -43,14 +43,7 @@ public record TokensResource(Access access, Revocations revocations) {
 
     private static void mount(Router router, String path, BiConsumer<RoutingContext, Visitor> handler) {
         Body.mount(router, HttpMethod.POST, path, MAX_BODY_BYTES);
-        router.post(path).handler(ctx -> {
-            Visitor maker = Login.visitor(ctx);
-            if (maker.token().isPresent()) {
-                Answers.refuse(ctx, "a token cannot make another, or revoke one; log in with a name and a password");
-            } else {
-                handler.accept(ctx, maker);
-            }
-        });
+        router.post(path).handler(ctx -> handler.accept(ctx, Login.visitor(ctx)));
     }
 
     private void create(RoutingContext ctx, Visitor maker) {

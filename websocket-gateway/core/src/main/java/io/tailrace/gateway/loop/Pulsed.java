@@ -14,6 +14,6 @@ public interface Pulsed {
      */
     void drain(long afterMs);
 
-    /** Closes the connection if its token was revoked. */
+    /** Closes the connection if its token has expired or was revoked. */
     default void recheck() {}
 }

@@ -93,6 +93,21 @@ public record Filter(
                 : new Filter(null, null, headers, fields, left);
     }
 
+    /** Returns the keys that this filter can match; null if it does not restrict the key. */
+    public @Nullable KeyScope keyScope() {
+        if (key != null) {
+            return new KeyScope(Set.of(key), Set.of());
+        }
+        return keys != null || keyPrefix == null ? keys : new KeyScope(Set.of(), Set.of(keyPrefix));
+    }
+
+    /** Returns true if this filter can match every key that the other one can. */
+    public boolean hasKeysOf(Filter other) {
+        KeyScope own = keyScope();
+        KeyScope others = other.keyScope();
+        return own == null || others != null && others.within(own).equals(others);
+    }
+
     /** Returns a copy of this filter without the tests of fields in the record's value. */
     public Filter withoutFields() {
         return new Filter(key, keyPrefix, headers, List.of(), keys);

@@ -97,7 +97,7 @@ public final class ShareSubscription {
         this.outlet = outlet;
     }
 
-    Wish wish() {
+    public Wish wish() {
         return wish;
     }
 

@@ -23,6 +23,7 @@ import org.apache.kafka.common.protocol.Errors;
 public final class GroupSubscription implements GatewayMember.Listener {
 
     private final TopicImage topic;
+    private final String group;
     private final From from;
     private final SubscriptionHost host;
     private final GroupOutlet outlet;
@@ -51,6 +52,7 @@ public final class GroupSubscription implements GatewayMember.Listener {
 
     public GroupSubscription(EventLoopServices loop, Wish wish, SubscriptionHost host, GroupOutlet outlet) {
         this.topic = wish.topic();
+        this.group = wish.group();
         this.from = wish.from();
         this.host = host;
         this.outlet = outlet;
@@ -62,6 +64,10 @@ public final class GroupSubscription implements GatewayMember.Listener {
                 GatewayMember.REBALANCE_TIMEOUT_MS);
         this.member =
                 new GatewayMember(loop.vertx(), new GroupCoordinator(loop.apis(), wish.visitor(), membership), this);
+    }
+
+    public String group() {
+        return group;
     }
 
     public void start() {

@@ -8,6 +8,7 @@ import io.tailrace.gateway.log.TailMember;
 import io.tailrace.gateway.search.Older;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
+import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.Pace;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.session.ReadOutcome;
@@ -44,8 +45,8 @@ public final class SubscriptionHost implements TailMember {
 
     private final EventLoopServices loop;
     private final TopicImage topic;
-    private final View view;
-    private final LogReads.Form form;
+    private View view;
+    private LogReads.Form form;
     private final Outlet outlet;
     private final SubscriptionMachine<Buffer> machine;
 
@@ -175,6 +176,29 @@ public final class SubscriptionHost implements TailMember {
         return left;
     }
 
+    public String topic() {
+        return topic.name();
+    }
+
+    public Filter filter() {
+        return view.filter();
+    }
+
+    /** Continues from the current positions with a filter that matches all that the current one does, and more. */
+    public void widen(Filter wider) {
+        Map<Integer, Position> served = new TreeMap<>();
+        for (int partition : machine.positions().keySet()) {
+            Position position = loop.tails().served(this, key(partition), view);
+            if (position != null) {
+                served.put(partition, position);
+                loop.tails().leave(this, key(partition), view);
+            }
+        }
+        view = view.with(wider);
+        form = new LogReads.Form(view, form.latestPerKey());
+        served.forEach(this::onTailMissed);
+    }
+
     /** Adds partitions to the subscription. */
     public void add(Map<Integer, StartPoint> starts) {
         on(new SubscriptionEvent.PartitionsAdded<>(starts));
@@ -287,10 +311,14 @@ public final class SubscriptionHost implements TailMember {
                 outlet.opened(positions);
             }
             case SubscriptionEffect.TellAdded<Buffer> it -> outlet.added(it.partition(), it.position());
-            case SubscriptionEffect.ReadAt<Buffer> it ->
+            case SubscriptionEffect.ReadAt<Buffer> it -> {
+                LogReads.Form asked = form;
+                // A read with a filter that has been widened since would skip records, so it is repeated.
                 loop.reads()
-                        .read(key(it.partition()), it.position(), it.grant(), form, () -> !isFull())
-                        .onSuccess(outcome -> onRead(it.partition(), outcome));
+                        .read(key(it.partition()), it.position(), it.grant(), asked, () -> !isFull())
+                        .onSuccess(outcome ->
+                                onRead(it.partition(), asked.equals(form) ? outcome : new ReadOutcome.Skipped<>()));
+            }
             case SubscriptionEffect.JoinTail<Buffer> it -> {
                 if (!loop.tails().join(this, key(it.partition()), view, it.position())) {
                     on(new SubscriptionEvent.TailMissed<>(it.partition(), it.position()));

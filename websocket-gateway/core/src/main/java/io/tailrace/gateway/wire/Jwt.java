@@ -90,6 +90,10 @@ public final class Jwt {
             Grant.texts(grant.keys().beginnings()).forEach(prefix -> keys.add(prefix + "*"));
             json.put("keys", keys);
         }
+        if (!grant.groups().isEmpty()) {
+            // Older releases reject a grant with this field, instead of allowing all groups.
+            json.put("groups", new JsonArray(grant.groups()));
+        }
         return json;
     }
 

@@ -33,8 +33,8 @@ public record TokenWish(Optional<String> user, String name, List<Grant> grants, 
     private static final int MAX_KEY_BYTES = 8_000;
 
     private static final Set<String> FIELDS =
-            Set.of("user", "name", "grants", "topics", "access", "seconds", "keys", "data", "rate");
-    private static final Set<String> GRANT_FIELDS = Set.of("topic", "access", "keys");
+            Set.of("user", "name", "grants", "topics", "access", "seconds", "keys", "groups", "data", "rate");
+    private static final Set<String> GRANT_FIELDS = Set.of("topic", "access", "keys", "groups");
 
     /** Parses the body of a token request. */
     public static TokenWish parse(String text) {
@@ -46,6 +46,10 @@ public record TokenWish(Optional<String> user, String name, List<Grant> grants, 
         if (fields.has("user") && (fields.has("name") || fields.has("grants"))) {
             throw new BadFrameException(
                     "\"user\" does not go with \"name\" or \"grants\"; name an end user by \"name\"");
+        }
+        // Not checked in the claims of a JWT, where "groups" often has another meaning.
+        if (fields.has("grants") && fields.has("groups")) {
+            throw new BadFrameException("with \"grants\", each grant has its own \"groups\"");
         }
         String name = fields.has("name") ? ClientFrames.name(fields.text("name")) : "";
         return new TokenWish(
@@ -84,7 +88,7 @@ public record TokenWish(Optional<String> user, String name, List<Grant> grants, 
                 throw new BadFrameException("a grant must be an object like {\"topic\":\"news\",\"access\":\"read\"}");
             }
             JsonFields grant = new JsonFields(object).only(GRANT_FIELDS);
-            grants.addAll(grants(List.of(topic(grant.text("topic"))), grant));
+            grants.addAll(grants(List.of(name("topics", grant.text("topic"))), grant));
         }
         if (grants.isEmpty()) {
             throw new BadFrameException("\"grants\" must have at least one grant");
@@ -97,18 +101,28 @@ public record TokenWish(Optional<String> user, String name, List<Grant> grants, 
         if (!Set.of("read", "write", "all").contains(access)) {
             throw new BadFrameException("\"access\" must be \"read\", \"write\" or \"all\"");
         }
+        List<String> groups =
+                fields.list("groups").stream().map(it -> name("groups", it)).toList();
+        if (!groups.isEmpty() && fields.has("keys")) {
+            throw new BadFrameException(
+                    "\"groups\" does not go with \"keys\": members of a group get the records of all keys");
+        }
+        if (!groups.isEmpty() && access.equals("write")) {
+            throw new BadFrameException("\"groups\" needs the access \"read\" or \"all\"");
+        }
         return Grant.ofEach(
                 topics,
                 !access.equals("write"),
                 !access.equals("read"),
-                fields.has("keys") ? keys(fields.list("keys")) : null);
+                fields.has("keys") ? keys(fields.list("keys")) : null,
+                groups);
     }
 
     private static List<String> topics(JsonFields fields) {
         List<String> topics =
-                fields.list("topics").stream().map(TokenWish::topic).toList();
+                fields.list("topics").stream().map(it -> name("topics", it)).toList();
         if (fields.has("topics") && topics.isEmpty()) {
-            throw new BadFrameException("\"topics\" must name some; leave it out for all");
+            throw new BadFrameException("\"topics\" must name some; a token with \"keys\":[] opens no record");
         }
         if (topics.stream().mapToInt(String::length).sum() > MAX_TOPIC_CHARACTERS) {
             throw new BadFrameException("\"topics\" are too long for a token; end names with * to stand for many");
@@ -118,7 +132,8 @@ public record TokenWish(Optional<String> user, String name, List<Grant> grants, 
 
     /**
      * Parses the record keys that a token allows. A string is an exact key, or a prefix if it ends with an asterisk. An
-     * object such as {@code {"key": "a*"}} is always an exact key, for keys that really end with an asterisk.
+     * object such as {@code {"key": "a*"}} is always an exact key, for keys that really end with an asterisk. An
+     * empty list allows no key.
      */
     private static KeyScope keys(List<?> entries) {
         Set<String> whole = new LinkedHashSet<>();
@@ -132,9 +147,6 @@ public record TokenWish(Optional<String> user, String name, List<Grant> grants, 
                                 ? new JsonFields(object).only(Set.of("key")).text("key")
                                 : key(one));
             }
-        }
-        if (entries.isEmpty()) {
-            throw new BadFrameException("\"keys\" must name some; leave it out for the records of all keys");
         }
         if (Stream.concat(whole.stream(), begun.stream())
                         .mapToInt(text -> text.getBytes(StandardCharsets.UTF_8).length)
@@ -152,10 +164,10 @@ public record TokenWish(Optional<String> user, String name, List<Grant> grants, 
         throw new BadFrameException("\"keys\" must be a list of texts, or of objects like {\"key\": \"mira\"}");
     }
 
-    private static String topic(Object name) {
+    private static String name(String field, Object name) {
         if (name instanceof String text && !text.isEmpty()) {
             return text;
         }
-        throw new BadFrameException("\"topics\" must be a list of names");
+        throw new BadFrameException("\"" + field + "\" must be a list of names");
     }
 }

@@ -58,6 +58,11 @@ public final class View {
         return new View(encoding, filter, packed, chosen);
     }
 
+    /** Returns a copy of this view with another filter. */
+    public View with(Filter other) {
+        return new View(encoding, other, packed, schemas);
+    }
+
     @Nullable
     TopicSchemas schemas() {
         return schemas;

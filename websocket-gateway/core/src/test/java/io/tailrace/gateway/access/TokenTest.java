@@ -65,10 +65,27 @@ final class TokenTest {
     }
 
     @Test
-    void aTokenForKeysOpensNoGroup() {
-        assertThat(token(null).covers(AclOperation.READ, ResourceType.GROUP, "g"))
-                .isTrue();
-        assertThat(token(KeyScope.of(List.of("mira"), List.of())).covers(AclOperation.READ, ResourceType.GROUP, "g"))
+    void nodesOfEarlierReleasesRejectATokenForGroups() {
+        Token token = tokenForGroups(null);
+        String sealed = token.seal(ACCESS).orElseThrow();
+        String said = new String(Base64.getUrlDecoder().decode(sealed.substring(0, sealed.indexOf('.'))), UTF_8);
+
+        assertThat(new JsonObject(said).fieldNames()).doesNotContain("topics", "keyTopics");
+        assertThat(Token.open(sealed, ACCESS)).contains(token);
+    }
+
+    @Test
+    void opensOnlyTheGroupsThatAGrantForAllKeysNames() {
+        assertThat(tokenForGroups(null).coversGroup("pages-1", "chat")).isTrue();
+        assertThat(tokenForGroups(null).coversGroup("billing", "chat")).isFalse();
+        assertThat(tokenForGroups(null).coversGroup("pages-1", "orders")).isFalse();
+        assertThat(token(null).coversGroup("pages-1", "chat")).isFalse();
+        assertThat(tokenForGroups(KeyScope.of(List.of("mira"), List.of())).coversGroup("pages-1", "chat"))
                 .isFalse();
+    }
+
+    private static Token tokenForGroups(KeyScope keys) {
+        List<Grant> grants = Grant.ofEach(List.of("chat"), true, false, keys, List.of("pages-*"));
+        return new Token("shop", "mira", "", 1, 5, grants, Token.NO_DATA, 0);
     }
 }

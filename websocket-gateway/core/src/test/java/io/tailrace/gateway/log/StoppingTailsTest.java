@@ -31,7 +31,8 @@ final class StoppingTailsTest implements Later, TailMember {
             WorkerExecutor workers = new Workers(vertx.createSharedWorkerExecutor("stopping", 1));
             MemoryLog log = new MemoryLog(this::execute);
             Tails tails = new Tails(new TailReaders(1), log, workers, this);
-            tails.join(this, new PartitionKey(Uuid.ONE_UUID, "topic", 0), View.all(Encoding.JSON_FRAME), Position.at(0));
+            tails.join(
+                    this, new PartitionKey(Uuid.ONE_UUID, "topic", 0), View.all(Encoding.JSON_FRAME), Position.at(0));
             workers.close().await();
 
             log.append("key");

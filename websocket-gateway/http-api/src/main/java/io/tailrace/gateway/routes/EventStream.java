@@ -2,7 +2,9 @@
 package io.tailrace.gateway.routes;
 
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.access.Grant;
 import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.loop.ExpiryTimer;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.Pulsed;
 import io.tailrace.gateway.loop.SubscriptionStart;
@@ -12,6 +14,7 @@ import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.From;
 import io.tailrace.gateway.session.GapReason;
+import io.tailrace.gateway.session.KeyScope;
 import io.tailrace.gateway.session.Pace;
 import io.tailrace.gateway.session.PartitionState;
 import io.tailrace.gateway.session.Position;
@@ -22,6 +25,7 @@ import io.tailrace.gateway.wire.ServerFrames;
 import io.tailrace.gateway.wire.View;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -91,6 +95,8 @@ final class EventStream implements Outlet, Pulsed {
 
     private boolean isClosed;
     private @Nullable Older older;
+    private @Nullable KeyScope narrowedTo;
+    private long expiryTimer = ExpiryTimer.NONE;
 
     EventStream(
             HttpServerResponse response,
@@ -115,8 +121,11 @@ final class EventStream implements Outlet, Pulsed {
      * Sets the response headers and opens the subscription.
      *
      * @param whole whether the client subscribes to the whole topic, including partitions that are added later
+     * @param keys the keys that the stream has, if the token opens fewer than the client asked for
      */
-    void start(From from, List<Integer> partitions, boolean whole) {
+    void start(From from, List<Integer> partitions, boolean whole, @Nullable KeyScope keys) {
+        narrowedTo = keys;
+        expiryTimer = ExpiryTimer.reset(expiryTimer, shared, visitor, this);
         response.setWriteQueueMaxSize(WRITE_QUEUE_BYTES);
         response.drainHandler(drained -> onDrained());
         response.closeHandler(closed -> onClosed());
@@ -137,6 +146,7 @@ final class EventStream implements Outlet, Pulsed {
     }
 
     private void onDrained() {
+        recheck();
         writeOn();
         if (!isFull()) {
             host.socketDrained();
@@ -150,6 +160,7 @@ final class EventStream implements Outlet, Pulsed {
         isClosed = true;
         unwritten.clear();
         shared.pingTimer().remove(this);
+        ExpiryTimer.cancel(expiryTimer, shared);
         shared.loop().metrics().streams(-1);
         shared.loop().users().audience().connections(-1);
         member.ifPresent(it -> shared.presence().leave(it.id(), false));
@@ -179,6 +190,10 @@ final class EventStream implements Outlet, Pulsed {
             topic.put("history", ServerFrames.history(older));
             older = null;
         }
+        if (narrowedTo != null) {
+            topic.put("keys", new JsonArray(Grant.texts(narrowedTo.keys())))
+                    .put("keyPrefixes", new JsonArray(Grant.texts(narrowedTo.beginnings())));
+        }
         event("begin", topic, mark());
     }
 
@@ -190,6 +205,7 @@ final class EventStream implements Outlet, Pulsed {
 
     @Override
     public void deliver(int partition, Chunk<Buffer> chunk) {
+        recheck();
         marks.put(partition, new ResumeToken.Mark(partition, chunk.next(), -1));
         Buffer events = chunk.body();
         // Hold back the blank line that ends the last event, so that the id can be added to it.
@@ -227,9 +243,9 @@ final class EventStream implements Outlet, Pulsed {
 
     @Override
     public void pingTimer(long nowMs) {
-        if (visitor.isOver(System.currentTimeMillis())) {
-            drain(0); // The token has expired. End the stream; the client gets the error when it reconnects.
-        } else if (!isFull()) {
+        recheck();
+        expiryTimer = ExpiryTimer.reset(expiryTimer, shared, visitor, this);
+        if (!isFull()) {
             write(COMMENT);
             host.reportPositions();
         } else if (!unwritten.isEmpty() && ++idlePulses > MAX_IDLE_PULSES) {
@@ -239,8 +255,8 @@ final class EventStream implements Outlet, Pulsed {
 
     @Override
     public void recheck() {
-        if (shared.authenticator().isRevoked(visitor)) {
-            drain(0); // End the stream; the client gets the error when it reconnects with the revoked token.
+        if (shared.authenticator().whyLoggedOut(visitor) != null) {
+            drain(0); // End the stream; the client gets the error when it reconnects with the same token.
         }
     }
 
@@ -276,6 +292,7 @@ final class EventStream implements Outlet, Pulsed {
     }
 
     private void event(String name, JsonObject data, String mark) {
+        recheck();
         write(Buffer.buffer("event: " + name + "\ndata: " + data.encode() + "\n" + mark + "\n"));
     }
 

@@ -8,6 +8,7 @@ import io.tailrace.gateway.http.OriginPolicy;
 import io.tailrace.gateway.http.Refusals;
 import io.tailrace.gateway.login.Login;
 import io.tailrace.gateway.login.LoginResource;
+import io.tailrace.gateway.login.TokenPolicy;
 import io.tailrace.gateway.login.TokensResource;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.websocket.Handshakes;
@@ -70,13 +71,13 @@ public final class HttpSite {
                 rules.access().loginService().map(service -> new LoginResource(rules.access(), service));
         login.ifPresent(it -> it.mount(router));
         router.route().handler(new Login(shared.authenticator(), login));
+        router.route().handler(ctx -> checkToken(router, ctx));
         new TopicsResource(shared).mount(router);
         new RecordsResource(shared).mount(router, rules.developmentTopic());
         new SearchResource(shared).mount(router);
         new ValueResource(shared).mount(router);
         new PresenceResource(shared).mount(router);
         new TokensResource(rules.access(), shared.loop().users().revocations()).mount(router);
-        router.route("/v1/admin/*").handler(HttpSite::withoutToken);
         new AdminResource(shared, served.admin()).mount(router);
         new MetricsResource(shared, served.scrape()).mount(router);
         served.assets().mount(router);
@@ -110,15 +111,18 @@ public final class HttpSite {
         Refusals.say(ctx, 426, "upgrade-required", Handshakes.NEEDS_UPGRADE);
     }
 
-    /**
-     * Rejects a request that uses a gateway token. Tokens are meant only for records, and an admin request would run
-     * with the user's full permissions.
-     */
-    private static void withoutToken(RoutingContext ctx) {
-        if (Login.visitor(ctx).token().isPresent()) {
+    /** Lets a token pass only to the routes that {@link TokenPolicy} lists. */
+    private static void checkToken(Router router, RoutingContext ctx) {
+        String method = ctx.request().method().name();
+        if (TokenPolicy.allowsRoute(Login.visitor(ctx), method, ctx.normalizedPath())) {
+            ctx.next();
+            return;
+        }
+        String methods = Refusals.methods(router, ctx.normalizedPath());
+        if (methods.contains(method)) {
             Answers.refuse(ctx, "a token is for records; log in with a name and a password for this");
         } else {
-            ctx.next();
+            ctx.fail(methods.isEmpty() ? 404 : 405);
         }
     }
 
@@ -131,7 +135,8 @@ public final class HttpSite {
                 .addOriginsWithRegex(origins.patterns())
                 .allowedMethods(Set.of(HttpMethod.GET, HttpMethod.POST, HttpMethod.PATCH, HttpMethod.DELETE))
                 .allowedHeaders(Set.of(
-                        HttpHeaders.AUTHORIZATION.toString(), HttpHeaders.CONTENT_TYPE.toString(), "last-event-id"));
+                        HttpHeaders.AUTHORIZATION.toString(), HttpHeaders.CONTENT_TYPE.toString(), "last-event-id"))
+                .exposedHeader(RecordsResource.EXPIRES_IN);
         router.route().handler(ctx -> {
             if (OriginPolicy.isForeign(ctx.request())) {
                 cors.handle(ctx);

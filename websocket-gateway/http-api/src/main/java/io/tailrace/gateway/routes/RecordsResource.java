@@ -54,6 +54,9 @@ final class RecordsResource {
 
     private static final String PATH = "/v1/topics/:topic/records";
 
+    /** The header of a response to HEAD with the milliseconds until the client's token expires. */
+    static final String EXPIRES_IN = "tailrace-expires-in";
+
     /** The query parameters of a stream. */
     private static final Set<String> PARAMETERS = Set.of(
             "from",
@@ -85,7 +88,13 @@ final class RecordsResource {
     void mount(Router router, Optional<String> developmentTopic) {
         router.get(PATH).handler(ctx -> get(ctx, ctx.pathParam("topic")));
         router.head(PATH).handler(ctx -> {
-            // A HEAD request gets only the headers of the stream; no subscription is opened.
+            // A HEAD request gets only the headers of the stream; no subscription is opened. The topic is not looked
+            // up,
+            // so that clients can check their login behind a proxy that passes on only the routes of topics.
+            long leftMs = Login.visitor(ctx).expiresInMs();
+            if (leftMs != Visitor.FOREVER) {
+                ctx.response().putHeader(EXPIRES_IN, Long.toString(leftMs));
+            }
             ctx.response().putHeader("content-type", "text/event-stream").end().onFailure(lost -> {});
         });
         router.post(PATH).handler(HttpMemory::takeForBody);
@@ -128,7 +137,8 @@ final class RecordsResource {
             return;
         }
         Visitor visitor = Login.visitor(ctx);
-        Filter filter = visitor.narrowed(ClientFrames.filter(parameters.get("filter")), name);
+        Filter wanted = ClientFrames.filter(parameters.get("filter"));
+        Filter filter = visitor.narrowed(wanted, name);
         if (filter == null) {
             Answers.refuse(ctx, TopicFinder.OTHER_KEYS);
             return;
@@ -150,7 +160,7 @@ final class RecordsResource {
         View view = new View(Encoding.EVENTS, filter)
                 .decodedBy(decodes(parameters) ? TopicSchemas.shared(shared.registry(), topic, visitor) : null);
         new EventStream(response, visitor, shared, topic, view, pace(parameters), member)
-                .start(from, partitions, asked.isEmpty());
+                .start(from, partitions, asked.isEmpty(), filter.hasKeysOf(wanted) ? null : filter.keyScope());
     }
 
     /**
@@ -336,6 +346,9 @@ final class RecordsResource {
         TopicImage topic = found.topic();
         if (topic == null) {
             Answers.error(response, found.error(), found.text(name));
+            return;
+        }
+        if (!Answers.confirmLogin(ctx)) {
             return;
         }
         List<NewRecord> signed =

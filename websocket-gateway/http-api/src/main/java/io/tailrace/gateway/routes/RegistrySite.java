@@ -7,9 +7,11 @@ import io.tailrace.gateway.http.LargeAnswer;
 import io.tailrace.gateway.http.OriginPolicy;
 import io.tailrace.gateway.login.HttpAuthenticator;
 import io.tailrace.gateway.login.Login;
+import io.tailrace.gateway.login.TokenPolicy;
 import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.protocol.NoRoomException;
+import io.tailrace.schemas.registry.RegistryApi;
 import io.tailrace.schemas.registry.RegistryError;
 import io.tailrace.schemas.registry.RegistryException;
 import io.tailrace.schemas.registry.RegistryRequest;
@@ -172,6 +174,10 @@ public final class RegistrySite {
                 RegistryRequest.query(ctx.queryParams(), http.getHeader(RegistryRequest.CLIENT_HEADER)),
                 Body.text(ctx),
                 Boolean.parseBoolean(http.getHeader(NEW_FIELDS)));
+        if (!TokenPolicy.allowsRegistryRoute(
+                Login.visitor(ctx), request.method(), RegistryApi.pathInContext(request))) {
+            throw RegistryError.FORBIDDEN.because("A token for pages can only read schemas; log in for this request");
+        }
         LargeAnswer.send(
                 ctx, registry.heapBytes(request), contentType(ctx), () -> registry.answer(request, Login.visitor(ctx))
                         .map(response -> {

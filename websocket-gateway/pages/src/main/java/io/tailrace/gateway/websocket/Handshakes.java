@@ -129,11 +129,9 @@ public final class Handshakes {
      * administer the cluster, so the node must require a login, or the page's origin must be allowed to administer.
      */
     private Optional<String> refusalToKafka(HttpServerRequest request) {
-        if (authenticator.isLimitedToKeys(request)) {
-            return Optional.of("the token opens some keys only, and Kafka's protocol has records of all keys");
-        }
-        return authenticator.requiresLogin()
-                ? Optional.empty()
+        Optional<String> refusal = authenticator.refusalOfKafka(request);
+        return refusal.isPresent() || authenticator.requiresLogin()
+                ? refusal
                 : origins.refusalToAdminister(request)
                         .map(text -> "Kafka's protocol can administer the cluster: " + text);
     }

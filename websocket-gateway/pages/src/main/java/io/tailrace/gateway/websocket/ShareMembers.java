@@ -5,6 +5,7 @@ import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.frames.SocketWriter;
+import io.tailrace.gateway.login.TokenPolicy;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.TopicFinder;
 import io.tailrace.gateway.session.ClientFrame;
@@ -55,8 +56,9 @@ final class ShareMembers {
                     OptionalLong.of(frame.id()), OptionalLong.empty(), found.error(), found.text(frame.topic())));
             return;
         }
-        if (visitor.isLimitedToKeys()) {
-            refuse(frame.id());
+        Optional<String> refusal = TokenPolicy.refusalToJoin(visitor, frame.group(), frame.topic());
+        if (refusal.isPresent()) {
+            refuse(frame.id(), refusal.get());
             return;
         }
         ShareSubscription.Wish wish = new ShareSubscription.Wish(
@@ -75,22 +77,19 @@ final class ShareMembers {
         member.start();
     }
 
-    private void refuse(long id) {
-        answer.accept(new ServerFrame.Failed(
-                OptionalLong.of(id),
-                OptionalLong.empty(),
-                ErrorCode.NOT_AUTHORIZED,
-                "the token opens some keys only, and members of a group get records of all keys"));
+    private void refuse(long id, String text) {
+        answer.accept(
+                new ServerFrame.Failed(OptionalLong.of(id), OptionalLong.empty(), ErrorCode.NOT_AUTHORIZED, text));
     }
 
-    /** After a token change, ends all memberships if the new token is restricted to some keys. */
+    /** After a token change, ends the memberships that the new token does not name. */
     void recheck(Visitor visitor) {
-        if (visitor.isLimitedToKeys()) {
-            for (long id : List.copyOf(members.keySet())) {
-                leave(id);
-                refuse(id);
-            }
-        }
+        Map.copyOf(members).forEach((id, member) -> TokenPolicy.refusalToJoin(
+                        visitor, member.wish().group(), member.wish().topicName())
+                .ifPresent(text -> {
+                    leave(id);
+                    refuse(id, text);
+                }));
     }
 
     private Optional<TopicImage> topic(String name, Visitor visitor) {

@@ -49,7 +49,10 @@ public final class SocketPresence {
     private final Consumer<ServerFrame> answer;
 
     /** This socket's entries in presence lists, by subscription id. */
-    private final Map<Long, Member> members = new HashMap<>(2);
+    private final Map<Long, Entry> members = new HashMap<>(2);
+
+    /** @param data the page's own data, without the fields of its token */
+    private record Entry(Member member, String data) {}
 
     private final Map<Long, Watch> watches = new HashMap<>(2);
 
@@ -78,7 +81,7 @@ public final class SocketPresence {
      */
     String appear(long subscription, TopicImage topic, Filter filter, String data, Visitor visitor) {
         Member member = member(secret, topic, filter, data, visitor);
-        members.put(subscription, member);
+        members.put(subscription, new Entry(member, data));
         shared.presence().enter(member);
         return member.id();
     }
@@ -108,12 +111,13 @@ public final class SocketPresence {
 
     /** Replaces a member's data. An unknown id is ignored, as the server may just have ended the subscription. */
     void update(ClientFrame.Update frame, Visitor visitor) {
-        Member old = members.get(frame.id());
-        if (old != null) {
-            shared.presence()
-                    .update(new Member(
-                            old.id(), old.room(), old.user(), old.name(), shown(frame.data(), visitor), old.sinceMs()));
-        }
+        members.computeIfPresent(frame.id(), (id, old) -> update(old.member(), frame.data(), visitor));
+    }
+
+    private Entry update(Member old, String data, Visitor visitor) {
+        Member member = new Member(old.id(), old.room(), old.user(), old.name(), shown(data, visitor), old.sinceMs());
+        shared.presence().update(member);
+        return new Entry(member, data);
     }
 
     /**
@@ -151,9 +155,9 @@ public final class SocketPresence {
 
     /** Removes a subscription's entry from the presence list, after the subscription has ended. */
     void vanish(long subscription) {
-        Member member = members.remove(subscription);
-        if (member != null) {
-            shared.presence().leave(member.id(), true);
+        Entry entry = members.remove(subscription);
+        if (entry != null) {
+            shared.presence().leave(entry.member().id(), true);
         }
     }
 
@@ -218,10 +222,14 @@ public final class SocketPresence {
         }
     }
 
-    /** After a token change, ends the watches that the new token does not allow. */
+    /** After a token change, shows the new token's data, and ends the watches that it does not allow. */
     void recheck(Visitor visitor) {
+        members.replaceAll((id, entry) ->
+                shown(entry.data(), visitor).equals(entry.member().data())
+                        ? entry
+                        : update(entry.member(), entry.data(), visitor));
         for (Watch watch : List.copyOf(watches.values())) {
-            Found found = find(shared, watch.frame.topic(), watch.frame.key(), visitor);
+            Found found = find(shared, watch.frame.topic(), watch.room.key(), visitor);
             if (!watch.room.equals(found.room())) {
                 unwatch(watch.frame.id());
                 refuse(
@@ -243,7 +251,7 @@ public final class SocketPresence {
      * @param forGood whether the client has announced that it will not reconnect
      */
     void close(boolean forGood) {
-        members.values().forEach(member -> shared.presence().leave(member.id(), forGood));
+        members.values().forEach(entry -> shared.presence().leave(entry.member().id(), forGood));
         members.clear();
         List.copyOf(watches.keySet()).forEach(this::unwatch);
     }

@@ -5,6 +5,7 @@ import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.frames.SocketWriter;
+import io.tailrace.gateway.login.TokenPolicy;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.SubscriptionStart;
 import io.tailrace.gateway.loop.TopicFinder;
@@ -21,7 +22,9 @@ import io.tailrace.gateway.wire.View;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.acl.AclOperation;
@@ -43,18 +46,10 @@ final class SocketSubscriptions {
     private @Nullable SocketPresence visible;
 
     /**
-     * The subscriptions that were opened with a token, which must be checked again when the token changes; null while
+     * The filters that the client asked for, of the subscriptions that a token has narrowed to its keys; null while
      * there are none.
      */
-    private @Nullable Map<Long, Limited> limited;
-
-    /**
-     * A subscription that was opened with a token.
-     *
-     * @param wanted the filter that the client asked for
-     * @param shown that filter, restricted to the keys that the token allows
-     */
-    private record Limited(String topic, Filter wanted, Filter shown) {}
+    private @Nullable Map<Long, Filter> wanted;
 
     /**
      * Starts without any subscriptions.
@@ -113,12 +108,9 @@ final class SocketSubscriptions {
             refuse(id, ErrorCode.UNKNOWN_PARTITION, topic.name() + " has no such partition");
             return;
         }
-        if (batches ? visitor.keys(topic.name()) != null : frame.group().isPresent() && visitor.isLimitedToKeys()) {
-            refuse(
-                    id,
-                    ErrorCode.NOT_AUTHORIZED,
-                    "the token opens some keys only, and " + (batches ? "batches hold" : "members of a group get")
-                            + " records of all keys");
+        Optional<String> refusal = refusal(visitor, topic.name(), frame.group(), batches);
+        if (refusal.isPresent()) {
+            refuse(id, ErrorCode.NOT_AUTHORIZED, refusal.get());
             return;
         }
         Filter filter = visitor.narrowed(frame.filter(), topic.name());
@@ -130,9 +122,9 @@ final class SocketSubscriptions {
             refuse(id, ErrorCode.LIMIT, SocketPresence.FULL);
             return;
         }
-        if (visitor.token().isPresent()) {
-            limited = limited == null ? new HashMap<>(2) : limited;
-            limited.put(id, new Limited(topic.name(), frame.filter(), filter));
+        if (!filter.equals(frame.filter())) {
+            wanted = wanted == null ? new HashMap<>(2) : wanted;
+            wanted.put(id, frame.filter());
         }
         String member = frame.presence()
                 .map(data -> appear(id, topic, filter, data, visitor))
@@ -164,20 +156,33 @@ final class SocketSubscriptions {
         return here.appear(id, topic, filter, data, visitor);
     }
 
-    /** After a token change, ends the subscriptions that the new token restricts differently. */
+    private static Optional<String> refusal(Visitor visitor, String topic, Optional<String> group, boolean batches) {
+        return group.flatMap(name -> TokenPolicy.refusalToJoin(visitor, name, topic))
+                .or(() -> batches ? TokenPolicy.refusalOfBatches(visitor, topic) : Optional.empty());
+    }
+
+    /**
+     * After a token change, ends the subscriptions that would lose keys or their group. Those for which the new token
+     * opens more keys get these too.
+     */
     void recheck(Visitor visitor) {
-        for (Map.Entry<Long, Limited> one :
-                limited == null ? List.<Map.Entry<Long, Limited>>of() : List.copyOf(limited.entrySet())) {
-            Limited it = one.getValue();
-            if (!visitor.may(AclOperation.READ, it.topic)
-                    || visitor.keys(it.topic) != null && !it.shown.equals(visitor.narrowed(it.wanted, it.topic))) {
-                close(one.getKey());
-                refuse(
-                        one.getKey(),
-                        ErrorCode.NOT_AUTHORIZED,
-                        "the new token does not open the same records; subscribe again to what it opens");
+        new TreeMap<>(hosts).forEach((id, host) -> {
+            Filter shown = host.filter();
+            Filter asked = wanted == null ? shown : wanted.getOrDefault(id, shown);
+            Filter allowed =
+                    visitor.may(AclOperation.READ, host.topic()) ? visitor.narrowed(asked, host.topic()) : null;
+            Optional<String> group = Optional.ofNullable(groups.get(id)).map(GroupSubscription::group);
+            // Stored batches need no check of their own: they have all keys, so any token for keys loses some.
+            Optional<String> refusal = allowed == null || !allowed.hasKeysOf(shown)
+                    ? Optional.of("the new token does not open the same records; subscribe again to what it opens")
+                    : refusal(visitor, host.topic(), group, false);
+            if (refusal.isPresent()) {
+                close(id);
+                refuse(id, ErrorCode.NOT_AUTHORIZED, refusal.get());
+            } else if (allowed != null && !shown.hasKeysOf(allowed)) {
+                host.widen(allowed);
             }
-        }
+        });
     }
 
     private void refuse(long id, ErrorCode code, String text) {
@@ -193,8 +198,8 @@ final class SocketSubscriptions {
         if (host != null) {
             host.close();
         }
-        if (limited != null) {
-            limited.remove(id);
+        if (wanted != null) {
+            wanted.remove(id);
         }
         if (visible != null) {
             visible.vanish(id);

@@ -7,6 +7,7 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.frames.FrameSocket;
 import io.tailrace.gateway.frames.SocketWriter;
 import io.tailrace.gateway.login.HttpAuthenticator;
+import io.tailrace.gateway.loop.ExpiryTimer;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.Pulsed;
 import io.tailrace.gateway.session.ClientFrame;
@@ -81,6 +82,10 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     /** Whether the client closed the socket with a normal status code, which means that it will not reconnect. */
     private boolean leavesForGood;
 
+    /** Set when the login has failed or ended. The reason is then the last frame that the client gets. */
+    private boolean isTurnedAway;
+
+    private long expiryTimer = ExpiryTimer.NONE;
     private boolean greeted;
     private boolean readingPaused;
     private long lastReceivedMs = SteadyClock.nowMs();
@@ -100,7 +105,8 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
             LoopDependencies shared) {
         this.socket = socket;
         this.binary = binary;
-        this.writer = new SocketWriter(socket, shared.flusher(), binary, this::onDrained);
+        this.writer = new SocketWriter(
+                socket, shared.flusher(), binary, this::onDrained, () -> isTurnedAway || confirmLogin());
         this.visitor = visitor;
         this.unknown = unknown;
         this.otherNodes = otherNodes;
@@ -190,7 +196,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     }
 
     private void onMessage(Supplier<ClientFrame> parser) {
-        if (socket.isClosed() && shared.authenticator().isRevoked(visitor)) {
+        if (isTurnedAway) {
             return;
         }
         lastReceivedMs = SteadyClock.nowMs();
@@ -202,7 +208,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
             ClientFrame frame = parser.get();
             if (!greeted && !(frame instanceof ClientFrame.Hello)) {
                 socket.close(FrameSocket.PROTOCOL_ERROR, "the first frame must be hello");
-            } else {
+            } else if (frame instanceof ClientFrame.Hello || confirmLogin()) {
                 on(frame);
             }
         } catch (BadFrameException bad) {
@@ -299,10 +305,10 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         done.onComplete(any -> {
             List<Supplier<ClientFrame>> later = held == null ? List.of() : held;
             held = null;
-            if (!socket.isClosed()) {
-                if (!readingPaused) {
-                    socket.resume();
-                }
+            if (!socket.isClosed() && !readingPaused) {
+                socket.resume();
+            }
+            if (!socket.isClosed() && confirmLogin()) {
                 next.run();
                 later.forEach(this::onMessage);
             }
@@ -351,7 +357,17 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         return true;
     }
 
+    /** Returns true while the login lasts. Otherwise it closes the connection. */
+    private boolean confirmLogin() {
+        String reason = isTurnedAway ? null : shared.authenticator().whyLoggedOut(visitor);
+        if (reason != null) {
+            turnAway(reason);
+        }
+        return !isTurnedAway;
+    }
+
     private void turnAway(String text) {
+        isTurnedAway = true;
         answer(new ServerFrame.Failed(OptionalLong.empty(), OptionalLong.empty(), ErrorCode.NOT_AUTHORIZED, text));
         socket.close(UNAUTHENTICATED, "the visitor is not known");
     }
@@ -363,6 +379,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         Optional<ClientFrame.Session> named = greeted ? Optional.empty() : hello.session();
         session = named.map(ClientFrame.Session::id).orElse(session);
         greeted = true;
+        expiryTimer = ExpiryTimer.reset(expiryTimer, shared, visitor, this);
         visitor = hello.name().map(visitor::named).orElse(visitor);
         Optional<PublishSessions.Entered> entered =
                 named.flatMap(it -> shared.sessions().enter(visitor.identity(), it, SteadyClock.nowMs()));
@@ -459,9 +476,8 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     public void pingTimer(long nowMs) {
         if (nowMs - lastReceivedMs > SILENCE_MS || (!greeted && nowMs - sinceMs > HELLO_MS)) {
             socket.close(FrameSocket.GOING_AWAY, "nothing was heard");
-        } else if (visitor.isOver(System.currentTimeMillis())) {
-            turnAway("the token has expired; send hello with a new one before that");
-        } else {
+        } else if (confirmLogin()) {
+            expiryTimer = ExpiryTimer.reset(expiryTimer, shared, visitor, this);
             // A failed ping needs no handling: the socket closes itself, or the timeout above closes it later.
             writer.ping();
             reportPositions();
@@ -476,9 +492,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
 
     @Override
     public void recheck() {
-        if (shared.authenticator().isRevoked(visitor)) {
-            turnAway(HttpAuthenticator.REVOKED);
-        }
+        confirmLogin();
     }
 
     /**
@@ -503,6 +517,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     @Override
     public void onClosed() {
         shared.pingTimer().remove(this);
+        ExpiryTimer.cancel(expiryTimer, shared);
         shared.loop().metrics().sockets(-1);
         shared.loop().users().audience().connections(-1);
         if (presence != null) {

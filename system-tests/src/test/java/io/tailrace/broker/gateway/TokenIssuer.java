@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.gateway;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.BrokerFixture;
+import io.tailrace.support.Http;
+import io.vertx.core.json.JsonObject;
+import java.net.URI;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.List;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
+
+/** A node that requires a login, and a backend that issues tokens for it. JSON is written with single quotes. */
+public record TokenIssuer(BrokerFixture broker) implements AutoCloseable {
+
+    private static final String BACKEND =
+            "Basic " + Base64.getEncoder().encodeToString("backend:secret".getBytes(UTF_8));
+
+    public static TokenIssuer start(Path dir) throws Exception {
+        BrokerFixture broker = BrokerFixture.start(dir, "http.authentication", "basic");
+        try (Admin admin = broker.admin()) {
+            ScramCredentialInfo scram = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096);
+            admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion("backend", scram, "secret")))
+                    .all()
+                    .get();
+        }
+        return new TokenIssuer(broker);
+    }
+
+    public String token(String request) throws Exception {
+        return post("/v1/tokens", request).getString("token");
+    }
+
+    public void revoke(String name) throws Exception {
+        post("/v1/tokens/revoke", "{'name':'" + name + "'}");
+    }
+
+    /** Sends a request as the backend, which must succeed. */
+    public JsonObject post(String path, String body) throws Exception {
+        HttpResponse<String> response = tryPost(path, body);
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+        return new JsonObject(response.body());
+    }
+
+    HttpResponse<String> tryPost(String path, String body) throws Exception {
+        return Http.send(request("", "POST", path, body).setHeader("authorization", BACKEND));
+    }
+
+    HttpRequest.Builder request(String token, String method, String path, String body) {
+        return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + broker.httpPort() + path))
+                .header("content-type", "application/json")
+                .header("authorization", "Bearer " + token)
+                .method(method, HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')));
+    }
+
+    URI socketAddress(String path) {
+        return URI.create("ws://127.0.0.1:" + broker.httpPort() + path);
+    }
+
+    /** Opens a WebSocket, and sends the token and these frames. */
+    Socket socket(String token, String... frames) {
+        Socket socket = Socket.open(Http.CLIENT, socketAddress("/v1/socket"));
+        hello(socket, token);
+        List.of(frames).forEach(frame -> send(socket, frame));
+        return socket;
+    }
+
+    static void hello(Socket socket, String token) {
+        send(socket, "{'type':'hello','token':'" + token + "'}");
+    }
+
+    static void send(Socket socket, String frame) {
+        socket.send(frame.replace('\'', '"'));
+    }
+
+    @Override
+    public void close() {
+        broker.close();
+    }
+}
