@@ -112,7 +112,8 @@ final class MirrorFaultsIT {
         assertThat(target.status()).contains("only if --topics names them: __amazon_msk_canary.");
         eventually(() -> assertThat(metrics()).contains("tailrace_mirror_problems 2.0"));
 
-        assertThat(target.mirror("switch", "--dry-run", "--quiet-ms", "1")).containsPattern("It would fail now.*: hr");
+        assertThat(target.rejected("switch", "--dry-run", "--quiet-ms", "1"))
+                .containsPattern("It would fail now.*: hr");
         assertThat(target.rejected("switch", "--quiet-ms", "1")).contains(": early.", ": hr.", "--except");
         assertThat(target.status()).containsPattern("orders +following");
 
@@ -171,13 +172,13 @@ final class MirrorFaultsIT {
             source.write(source.topic("orders", 1), "v", 5);
             behind.mirror(source.address, "--skip", "rules");
             behind.awaitProblem("log.dir.min.free.bytes");
-            eventually(() ->
-                    assertThat(behind.mirror("switch", "--force", "--dry-run")).contains(missing));
+            eventually(() -> assertThat(behind.rejected("switch", "--force", "--dry-run"))
+                    .contains(missing));
 
             old.close();
             old = startSource(FreePorts.one());
-            eventually(() ->
-                    assertThat(behind.mirror("switch", "--force", "--dry-run")).contains(missing));
+            eventually(() -> assertThat(behind.rejected("switch", "--force", "--dry-run"))
+                    .contains(missing));
             full.restart();
 
             assertThat(behind.rejected("switch", "--force")).contains("Switched 1 topic", missing);

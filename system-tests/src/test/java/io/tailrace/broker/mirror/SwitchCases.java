@@ -5,6 +5,7 @@ import static io.tailrace.support.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.broker.command.TypedLine;
 import io.tailrace.broker.net.RawClient;
 import io.tailrace.protocol.record.RecordBatchView;
 import java.io.IOException;
@@ -294,12 +295,13 @@ abstract class SwitchCases extends MirrorCases {
         mirror("busy");
         try (KafkaProducer<String, String> producer = source.producer()) {
             eventually(() -> {
-                CompletableFuture<String> report =
-                        CompletableFuture.supplyAsync(() -> target.mirror("switch", "--dry-run", "--quiet-ms", "200"));
+                CompletableFuture<TypedLine> report =
+                        CompletableFuture.supplyAsync(() -> target.typed("switch", "--dry-run", "--quiet-ms", "200"));
                 while (!report.isDone()) {
                     MirrorClients.write(producer, partition, "v", 1);
                 }
-                assertThat(report.get())
+                assertThat(report.get().code()).isOne();
+                assertThat(report.get().complaints())
                         .contains("It would fail now. Producers still write at the source; stop them first: busy.");
             });
         }

@@ -343,15 +343,15 @@ final class SwitchMachine {
     }
 
     /**
-     * Ends the switch with its report. The switch fails if it has left data behind, except in a dry run, which only
-     * lists the problems.
+     * Ends the switch with its report. The switch fails if it has left data behind. A dry run fails if the switch
+     * would.
      */
     private Effect report(String headline) {
         List<String> lines = new ArrayList<>(List.of(headline));
         obstacles.forEach(it -> lines.add("It would fail now. " + it));
         lines.addAll(leftBehind);
         lines.addAll(warnings);
-        return !leftBehind.isEmpty() && !command.isDryRun()
+        return !leftBehind.isEmpty() || (command.isDryRun() && !obstacles.isEmpty())
                 ? new Effect.Fail(String.join(" ", lines))
                 : new Effect.Succeed(lines);
     }

@@ -130,10 +130,24 @@ final class SwitchSimulationTest {
         clusters.obstacles = List.of("hr has no copy.");
         assertThat(clusters.run(new MirrorCommand.Switch(Set.of(), false, true, 1), NO_CRASH)
                         .orElseThrow())
-                .isInstanceOfSatisfying(Effect.Succeed.class, it -> assertThat(it.report())
+                .isInstanceOfSatisfying(Effect.Fail.class, it -> assertThat(it.reason())
                         .contains("It would fail now. hr has no copy."));
         assertThat(clusters.topic("a").isOpenAtSource).isTrue();
         assertThat(clusters.following()).hasSameElementsAs(TOPICS);
+    }
+
+    @Test
+    void aDryRunFailsExactlyIfTheSwitchFails() {
+        for (boolean isForced : List.of(false, true)) {
+            for (List<String> obstacles : List.of(List.<String>of(), List.of("hr has no copy."))) {
+                Clusters clusters = new Clusters(1);
+                clusters.failurePercent = 0;
+                clusters.obstacles = obstacles;
+                Effect predicted = clusters.run(new MirrorCommand.Switch(Set.of(), isForced, true, 1), NO_CRASH)
+                        .orElseThrow();
+                assertThat(clusters.run(isForced ? FORCED : NORMAL, NO_CRASH)).containsInstanceOf(predicted.getClass());
+            }
+        }
     }
 
     /** A topic with one partition and one group, on both sides. */
