@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tailrace.client.cli.wire.Address;
 import io.tailrace.client.cli.wire.Cluster;
 import io.tailrace.client.cli.wire.CommandException;
+import io.tailrace.client.cli.wire.FirstResponse;
 import io.tailrace.client.cli.wire.Security;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
@@ -17,7 +18,9 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -56,12 +59,13 @@ final class HttpApi {
     private final Map<String, String> properties;
     private final Security security;
     private @Nullable String authorization;
-    private @Nullable SSLSocketFactory sockets;
+    private volatile @Nullable SSLSocketFactory sockets;
+    private boolean isProbed;
 
     /** @param name the server's name in error messages, such as "the registry" */
     HttpApi(String name, List<String> urls, Server server) {
         this.name = name;
-        this.urls = urls;
+        this.urls = new ArrayList<>(urls);
         this.properties = server.properties();
         this.security = new Security(properties);
     }
@@ -69,7 +73,17 @@ final class HttpApi {
     /** Returns a client for the HTTP port of the first broker that advertises such a port and responds on it. */
     static HttpApi ofAnyBroker(String name, Cluster cluster, MetadataResponseData metadata, Server server) {
         CommandException failure = new CommandException("the cluster has no broker");
-        for (MetadataResponseBroker broker : metadata.brokers()) {
+        List<MetadataResponseBroker> brokers = new ArrayList<>(metadata.brokers());
+        List<Address> addresses =
+                brokers.stream().map(it -> new Address(it.host(), it.port())).toList();
+        if (addresses.size() > 1) {
+            try {
+                Collections.rotate(brokers, -addresses.indexOf(cluster.firstToRespond(addresses)));
+            } catch (CommandException allFailed) {
+                failure = allFailed; // the loop tries again, and its error also names the node
+            }
+        }
+        for (MetadataResponseBroker broker : brokers) {
             try {
                 HttpApi api = new HttpApi(name, List.of(httpUrl(cluster, broker)), server);
                 api.checkCluster(metadata.clusterId());
@@ -133,6 +147,11 @@ final class HttpApi {
      * with credentials.
      */
     Response send(String method, String path, @Nullable JsonObject body) {
+        if (!isProbed && urls.size() > 1) {
+            // Find a server with a request that changes nothing, because several of them may receive it.
+            Collections.rotate(urls, -urls.indexOf(FirstResponse.of(urls, this::probe, slower -> {})));
+            isProbed = true;
+        }
         CommandException failure = null;
         for (String url : urls) {
             try {
@@ -143,11 +162,23 @@ final class HttpApi {
                 }
                 return response;
             } catch (IOException unreachable) {
-                failure = new CommandException(
-                        "no response from " + name + " at " + url + ": " + unreachable, unreachable);
+                failure = noResponse(url, unreachable);
             }
         }
         throw Objects.requireNonNull(failure);
+    }
+
+    /** Returns the URL if its server sends any response. */
+    private String probe(String url) {
+        try {
+            return send(url, "GET", "/v1/metadata/id", null).url();
+        } catch (IOException unreachable) {
+            throw noResponse(url, unreachable);
+        }
+    }
+
+    private CommandException noResponse(String url, IOException cause) {
+        return new CommandException("no response from " + name + " at " + url + ": " + cause, cause);
     }
 
     /**

@@ -5,6 +5,7 @@ import io.smallrye.mutiny.infrastructure.Infrastructure;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.ClientSecurity;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.client.cli.wire.Cluster;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
@@ -32,16 +33,27 @@ final class ReactiveClient implements AutoCloseable {
         LogManager.getLogManager().reset(); // silences java.util.logging, the fallback logger of Vert.x and Netty
         Infrastructure.setDroppedExceptionHandler(
                 late -> {}); // do not print the failures of operations that are cancelled when the client closes
+        String address = bootstrap(server);
         Vertx vertx = Vertx.vertx();
         TailraceClient client = TailraceClient.create(
                 vertx,
-                ClientOptions.of(server.addresses())
+                ClientOptions.of(address)
                         .withClientId("tailrace-cli")
                         .withDeliveryTimeout(TIMEOUT)
                         .withSecurity(ClientSecurity.of(server.properties())));
         ReactiveClient connected = new ReactiveClient(vertx, client);
         Runtime.getRuntime().addShutdownHook(connected.onExit);
         return connected;
+    }
+
+    /** Returns one broker that responds. The client would also wait for those that hang, and learns the others from it. */
+    private static String bootstrap(Server server) {
+        if (server.brokers().size() == 1) {
+            return server.addresses();
+        }
+        try (Cluster cluster = server.cluster()) {
+            return cluster.firstToRespond(server.brokers()).toString();
+        }
     }
 
     TailraceClient client() {

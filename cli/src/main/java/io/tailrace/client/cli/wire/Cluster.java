@@ -45,15 +45,36 @@ public final class Cluster implements AutoCloseable {
      * can serve.
      */
     public <R extends ApiMessage> R any(ApiMessage request, R answer) {
+        List<Address> untried = new ArrayList<>(bootstrap);
         CommandException first = null;
-        for (Address address : bootstrap) {
+        while (!untried.isEmpty()) {
+            Address address;
+            try {
+                address = firstToRespond(untried);
+            } catch (CommandException allFailed) {
+                throw first == null ? allFailed : first;
+            }
             try {
                 return ask(address, request, answer);
             } catch (CommandException error) {
                 first = first == null ? error : first;
+                untried.remove(address);
             }
         }
         throw first == null ? new CommandException("no broker is named") : first;
+    }
+
+    /** Returns one of the brokers to which a connection is open. If there is none, it connects to the first that responds. */
+    public Address firstToRespond(List<Address> brokers) {
+        for (Address address : brokers) {
+            Link link = links.get(address.toString());
+            if (link != null && !link.isClosed()) {
+                return address;
+            }
+        }
+        Link link = FirstResponse.of(brokers, address -> Link.open(address, security), Link::close);
+        links.put(link.address().toString(), link);
+        return link.address();
     }
 
     /** Sends a request to one node. */
@@ -155,11 +176,11 @@ public final class Cluster implements AutoCloseable {
 
     private <R extends ApiMessage> R ask(Address address, ApiMessage request, R answer) {
         Link link = links.get(address.toString());
-        boolean isNew = link == null || link.isClosed();
-        if (link == null || isNew) {
+        if (link == null || link.isClosed()) {
             link = Link.open(address, security);
             links.put(address.toString(), link);
         }
+        boolean isNew = !link.isUsed();
         try {
             return link.ask(request, answer);
         } catch (ConnectionLost lost) {

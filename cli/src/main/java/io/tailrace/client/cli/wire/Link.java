@@ -45,6 +45,7 @@ final class Link implements AutoCloseable {
     private final Map<Short, ApiVersion> known = new HashMap<>();
     private @Nullable String mechanism;
     private int correlationId;
+    private boolean isUsed;
 
     private Link(Address address, Socket socket) throws IOException {
         this.address = address;
@@ -123,6 +124,7 @@ final class Link implements AutoCloseable {
 
     /** Sends a request in the newest version that both sides support, and reads the response into {@code answer}. */
     <R extends ApiMessage> R ask(ApiMessage request, R answer) {
+        isUsed = true;
         try {
             short version = send(request);
             return read(answer, request.apiKey(), version);
@@ -144,6 +146,15 @@ final class Link implements AutoCloseable {
     @Nullable
     String mechanism() {
         return mechanism;
+    }
+
+    Address address() {
+        return address;
+    }
+
+    /** Returns true if {@link #ask} was called. */
+    boolean isUsed() {
+        return isUsed;
     }
 
     boolean isClosed() {
