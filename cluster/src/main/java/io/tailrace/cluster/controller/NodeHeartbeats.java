@@ -21,7 +21,7 @@ import org.apache.kafka.common.protocol.Errors;
  * <pre>
  * node is    | silent for a session | heartbeat            | wants to be fenced | wants to shut down
  * fenced     | its leaders move     | caught up: unfenced  | -                  | may stop
- * active     | fenced               | -                    | fenced             | leaving: its leaders move; may stop at once if no other is active
+ * active     | fenced               | -                    | fenced             | leaving: its leaders move; may stop at once if all nodes stop
  * leaving    | fenced               | -                    | fenced             | fenced, and may stop, when all others have seen the move
  * </pre>
  *
@@ -30,6 +30,9 @@ import org.apache.kafka.common.protocol.Errors;
  * The controller's own node never times out, because the check runs on that node.
  */
 final class NodeHeartbeats {
+
+    /** A node that waits for permission to stop asks again within this time, unless it was killed. */
+    private static final long ASKS_AGAIN_MS = 1_000;
 
     private final ControllerConfig config;
     private final Sessions sessions;
@@ -84,12 +87,14 @@ final class NodeHeartbeats {
 
     /** Advances a node's controlled shutdown. Returns true if it may stop now. */
     private boolean leave(BrokerImage broker, long nowMs, Draft draft) {
-        boolean alone =
-                draft.image().brokers().values().stream().noneMatch(it -> it.active() && it.id() != broker.id());
-        if (alone) {
-            // This is the last active node, so it may stop at once: no replica could take over. It stays eligible to
-            // lead its partitions when it returns.
-            return true;
+        stopping.asked(broker.id(), nowMs);
+        if (stopping.areAllStopping(draft.image())) {
+            // No replica could take over, so the node keeps its partitions. Nothing is written, because the metadata
+            // log is about to lose its majority. The controller's node goes last, so that the others get a response.
+            stopping.release(broker.id());
+            return broker.id() != config.nodeId()
+                    || draft.image().brokers().values().stream()
+                            .noneMatch(it -> stopping.isWaiting(it) && sessions.awayMs(it.id(), nowMs) < ASKS_AGAIN_MS);
         }
         if (!broker.leaving() && stopping.hasToWait(broker.id(), nowMs, draft)) {
             return false;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.metadata;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
@@ -20,6 +21,11 @@ public interface MetadataView {
     /** Returns the progress of replica moves that the controller reported last, or empty if no replica has to move. */
     default Optional<MoveProgress> moves() {
         return Optional.empty();
+    }
+
+    /** Returns the ids of the metadata log's voters, as this node knows them. */
+    default List<Integer> voters() {
+        return List.of();
     }
 
     /**

@@ -17,6 +17,10 @@ public record QuorumView(int leaderId, long term, long endIndex, List<Member> vo
         observers = List.copyOf(observers);
     }
 
+    public List<Integer> voterIds() {
+        return voters.stream().map(Member::nodeId).toList();
+    }
+
     /**
      * A node that replicates the metadata log.
      *

@@ -7,6 +7,7 @@ import io.tailrace.cluster.controller.Draft;
 import io.tailrace.cluster.controller.NodeMoves;
 import io.tailrace.cluster.controller.ReassignmentChanges;
 import io.tailrace.cluster.controller.ReplicaIndex;
+import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerRequest.AlterReassignments;
@@ -37,7 +38,7 @@ import org.apache.kafka.common.TopicPartition;
  * controlled.shutdown.wait.ms | it stops as it is
  * </pre>
  *
- * Nodes do not wait if all of them stop: no node would be left to copy anything.
+ * Nodes do not wait if all of them stop: no node would be left to take anything over ({@link #release}).
  */
 public final class StoppingNodes {
 
@@ -59,6 +60,9 @@ public final class StoppingNodes {
     /** By node: when it first asked to stop. */
     private final Map<Integer, Long> sinceMs = new HashMap<>();
 
+    /** The nodes that were told to stop without a handover. */
+    private final Set<Integer> released = new HashSet<>();
+
     public StoppingNodes(
             ControllerConfig config,
             NodeMoves moves,
@@ -75,6 +79,7 @@ public final class StoppingNodes {
     /** Called when this node becomes the controller. Nodes that still want to stop will ask again. */
     public void begin() {
         sinceMs.clear();
+        released.clear();
     }
 
     public void voters(Set<Integer> nodes) {
@@ -89,10 +94,26 @@ public final class StoppingNodes {
     /** Forgets a node that no longer wants to stop, or has stopped. */
     public void forget(int node) {
         sinceMs.remove(node);
+        released.remove(node);
+    }
+
+    /** Records that a node asks to stop. */
+    public void asked(int node, long nowMs) {
+        sinceMs.putIfAbsent(node, nowMs);
+    }
+
+    /** Records that a node stops without a handover, because all nodes stop. */
+    public void release(int node) {
+        released.add(node);
+    }
+
+    /** Returns true if a node has asked to stop, and has no permission yet. */
+    public boolean isWaiting(BrokerImage broker) {
+        return !broker.fenced() && sinceMs.containsKey(broker.id()) && !released.contains(broker.id());
     }
 
     /** Returns true if every active node with storage has asked to stop. */
-    private boolean areAllStopping(ClusterImage image) {
+    public boolean areAllStopping(ClusterImage image) {
         return image.brokers().values().stream()
                 .noneMatch(it ->
                         it.active() && !sinceMs.containsKey(it.id()) && !ScalingNodes.isStateless(it.id(), image));
@@ -104,8 +125,8 @@ public final class StoppingNodes {
      * copy those partitions to other nodes.
      */
     public boolean hasToWait(int node, long nowMs, Draft draft) {
-        long waitedMs = nowMs - sinceMs.computeIfAbsent(node, first -> nowMs);
-        if (waitedMs >= maxWaitMs || areAllStopping(draft.image())) {
+        long waitedMs = nowMs - sinceMs.getOrDefault(node, nowMs);
+        if (waitedMs >= maxWaitMs) {
             return false;
         }
         List<TopicPartition> needing = moves.needing(node, draft.image(), ScalingNodes.MAX_CONCURRENT_COPIES);

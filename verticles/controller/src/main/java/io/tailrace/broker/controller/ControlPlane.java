@@ -26,8 +26,11 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -74,6 +77,9 @@ public final class ControlPlane {
 
     private volatile Optional<LoadReport> load = Optional.empty();
 
+    /** By node, the broker epoch of its last process that is known to have ended. */
+    private final Map<Integer, Long> endedEpochs = new ConcurrentHashMap<>();
+
     /** The addresses that this node advertises to clients. */
     private volatile List<Endpoint> endpoints = List.of();
 
@@ -104,6 +110,7 @@ public final class ControlPlane {
                 NodeChannel.withCodec(vertx, images, Addresses::controller, ControllerCall.class, ControllerCall.CODEC);
         this.verticle = new ControllerVerticle(bus, channel, this.config, policy, log, votersMost, images, nodeFailure);
         this.client = new BusControllerClient(vertx, channel, config.nodeId(), images);
+        images.voters(() -> log.describe().voterIds());
     }
 
     /** Opens the metadata log and waits until some node leads it. Fails if the log cannot be opened, or belongs to another cluster. */
@@ -209,8 +216,20 @@ public final class ControlPlane {
                         config.nodeId(),
                         timeoutMs,
                         this::inTouch,
+                        this::hasMajorityEnded,
                         max -> NodeMoves.needing(config.nodeId(), images.image(), policy, max))
                 .await(vertx, beating.leave());
+    }
+
+    /** Returns true if so many voters' processes have ended that no controller can be elected. */
+    private boolean hasMajorityEnded() {
+        List<Integer> voters = log.describe().voterIds();
+        Map<Integer, BrokerImage> brokers = images.image().brokers();
+        long ended = voters.stream()
+                .map(brokers::get)
+                .filter(it -> it != null && Objects.equals(endedEpochs.get(it.id()), it.epoch()))
+                .count();
+        return 2 * ended >= voters.size();
     }
 
     /** Returns the broker epoch of the latest registration, or -1 before the first one. */
@@ -261,6 +280,11 @@ public final class ControlPlane {
 
     /** Reports that a node's machine refuses connections, so its process has ended. Thread-safe. */
     public void ended(int nodeId) {
+        BrokerImage broker = images.image().brokers().get(nodeId);
+        if (broker != null) {
+            endedEpochs.put(nodeId, broker.epoch());
+        }
+        endedEpochs.keySet().retainAll(images.image().brokers().keySet());
         verticle.ended(nodeId);
     }
 
@@ -299,7 +323,8 @@ public final class ControlPlane {
         if (deploymentId.isEmpty()) {
             return Future.succeededFuture();
         }
-        Future<Void> handedOver = log.describe().leaderId() == config.nodeId()
+        boolean hasSuccessor = beating == null || !beating.stopsWithAll();
+        Future<Void> handedOver = hasSuccessor && log.describe().leaderId() == config.nodeId()
                 ? Future.fromCompletionStage(log.resign())
                 : Future.succeededFuture();
         return handedOver

@@ -64,6 +64,7 @@ final class Heartbeat {
 
     private boolean wantShutdown;
     private boolean fenced = true;
+    private volatile boolean stopsWithAll;
 
     /** True if another heartbeat must follow at once, because the node's state has changed while one was in flight. */
     private boolean again;
@@ -162,6 +163,11 @@ final class Heartbeat {
         return released.future();
     }
 
+    /** Returns true if the controller has let this node stop without a handover, because no other node stays. */
+    boolean stopsWithAll() {
+        return stopsWithAll;
+    }
+
     void stop() {
         context.runOnContext(any -> {
             stopped = true;
@@ -207,6 +213,7 @@ final class Heartbeat {
                 fenced = taken.fenced();
                 if (taken.shouldShutDown()) {
                     stopped = true;
+                    stopsWithAll = !taken.fenced();
                     released.tryComplete();
                 }
             }

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -27,6 +28,7 @@ public final class MetadataPublisher implements MetadataView {
     private final Map<Uuid, String> deletedAtStart = new ConcurrentHashMap<>();
     private volatile boolean isStarting = true;
     private volatile Optional<MoveProgress> moves = Optional.empty();
+    private volatile Supplier<List<Integer>> voters = List::of;
     private volatile Published newest = new Published(LogPosition.START, ClusterImage.empty(""));
 
     @Override
@@ -46,6 +48,15 @@ public final class MetadataPublisher implements MetadataView {
 
     void moves(Optional<MoveProgress> progress) {
         moves = progress;
+    }
+
+    @Override
+    public List<Integer> voters() {
+        return voters.get();
+    }
+
+    void voters(Supplier<List<Integer>> source) {
+        voters = source;
     }
 
     @Override

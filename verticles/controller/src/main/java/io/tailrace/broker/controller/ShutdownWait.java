@@ -30,18 +30,26 @@ final class ShutdownWait {
     private final int nodeId;
     private final long timeoutMs;
     private final BooleanSupplier hasController;
+    private final BooleanSupplier hasMajorityEnded;
     private final IntFunction<List<TopicPartition>> needing;
     private long seconds;
     private int secondsWithoutController;
 
     /**
+     * @param hasMajorityEnded returns true if too few voters run to elect a controller
      * @param needing returns at most the given number of partitions that would have too few in-sync replicas without
      *     this node
      */
-    ShutdownWait(int nodeId, long timeoutMs, BooleanSupplier hasController, IntFunction<List<TopicPartition>> needing) {
+    ShutdownWait(
+            int nodeId,
+            long timeoutMs,
+            BooleanSupplier hasController,
+            BooleanSupplier hasMajorityEnded,
+            IntFunction<List<TopicPartition>> needing) {
         this.nodeId = nodeId;
         this.timeoutMs = timeoutMs;
         this.hasController = hasController;
+        this.hasMajorityEnded = hasMajorityEnded;
         this.needing = needing;
     }
 
@@ -72,7 +80,8 @@ final class ShutdownWait {
                     timeoutMs / 1_000 - seconds,
                     reason());
         }
-        return secondsWithoutController < MAX_SECONDS_WITHOUT_CONTROLLER;
+        return secondsWithoutController == 0
+                || (secondsWithoutController < MAX_SECONDS_WITHOUT_CONTROLLER && !hasMajorityEnded.getAsBoolean());
     }
 
     String reason() {

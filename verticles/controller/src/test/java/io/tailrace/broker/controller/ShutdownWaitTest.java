@@ -11,8 +11,9 @@ import org.junit.jupiter.api.Test;
 class ShutdownWaitTest {
 
     private boolean hasController = true;
-    private final ShutdownWait wait =
-            new ShutdownWait(1, 3_600_000, () -> hasController, max -> List.of(new TopicPartition("orders", 7)));
+    private boolean hasMajorityEnded;
+    private final ShutdownWait wait = new ShutdownWait(
+            1, 3_600_000, () -> hasController, () -> hasMajorityEnded, max -> List.of(new TopicPartition("orders", 7)));
 
     private void assertWaits(int seconds) {
         for (int i = 0; i < seconds; i++) {
@@ -24,6 +25,14 @@ class ShutdownWaitTest {
     void waitsWhileAControllerRespondsAndNamesThePartitions() {
         assertWaits(100);
         assertThat(wait.reason()).endsWith("too few replicas in sync: [orders-7]");
+    }
+
+    @Test
+    void doesNotWaitForAnElectionThatCannotSucceed() {
+        hasMajorityEnded = true;
+        assertWaits(1);
+        hasController = false;
+        assertThat(wait.secondPassed()).isFalse();
     }
 
     @Test
