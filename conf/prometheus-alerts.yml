@@ -37,6 +37,20 @@ groups:
         annotations:
           summary: "{{ $value }} partitions have replicas that are not in sync"
 
+      - alert: TailraceVotersInOneRack
+        expr: max by (job) (tailrace_cluster_voters_rack_at_risk) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "the loss of one rack would leave the cluster without a controller; see tailrace nodes"
+
+      - alert: TailraceReplicasInOneRack
+        expr: max by (job) (tailrace_cluster_partitions_rack_at_risk) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} partitions have most of their replicas in one rack"
+
       - alert: TailraceOverloaded
         expr: avg_over_time(tailrace_overload[10m]) > 0.5
         labels: {severity: warning}

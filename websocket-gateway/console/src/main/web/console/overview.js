@@ -92,6 +92,7 @@ function nodeParts(topics) {
   });
   const brokers = h('tbody');
   const moves = h('div');
+  const racks = h('div', { role: 'status' });
   const disks = h('div', { class: 'disks' });
   const start = h('div');
   const whose = h('p', { class: 'why muted' });
@@ -103,7 +104,7 @@ function nodeParts(topics) {
       scrolls('Brokers', h('table', null,
         h('thead', null, h('tr', null, h('th', null, 'Node'), h('th', { class: 'minor' }, 'Address'), h('th', { class: 'number' }, 'Leads'), h('th', { class: 'number minor' }, 'In sync'), h('th', { class: 'number minor' }, 'Stored'), h('th', { class: 'minor' }, 'Rack'), h('th', null, 'State'))),
         brokers)),
-      moves),
+      moves, racks),
     h('div', { class: 'halves' }, h('section', { class: 'card' }, h('header', null, h('h2', null, 'Disks')), disks), topics),
   ];
 
@@ -126,6 +127,7 @@ function nodeParts(topics) {
       h('td', null, one.fenced ? badge(one.awaySince ? `away since ${minute(one.awaySince)}` : 'away', 'bad') : one.reached ? badge('in service', 'good') : badge('not reached', 'warn'),
         ' ', SCALING[one.scaling] && badge(SCALING[one.scaling], 'accent')))));
     refresh(moves, cluster.moves && movesLeft(cluster.moves));
+    refresh(racks, (cluster.rackWarnings ?? []).map((warning) => h('p', { class: 'why' }, badge('racks', 'warn'), ` ${warning}`)));
     refresh(disks, cluster.directories.map((one) => h('div', { class: `disk ${one.away ? 'away' : ''}` },
       h('div', null, h('span', { class: 'mono path' }, cluster.brokers.length > 1 && h('b', null, `node ${one.node} `), one.path), one.online ? h('span', { class: 'muted' }, `${size(one.usableBytes)} free of ${size(one.totalBytes)}`) : badge(one.away ? 'away' : 'offline', 'bad')),
       one.online && meter(`Used of ${one.path}`, 1 - one.usableBytes / one.totalBytes),

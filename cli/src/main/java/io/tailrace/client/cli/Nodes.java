@@ -7,14 +7,19 @@ import io.tailrace.client.cli.wire.Cluster;
 import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.words.TypedCommand;
 import io.tailrace.client.cli.words.Verb;
+import io.tailrace.protocol.Racks;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
+import org.apache.kafka.common.message.DescribeQuorumRequestData;
+import org.apache.kafka.common.message.DescribeQuorumResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 
@@ -64,8 +69,45 @@ final class Nodes {
                         call.has("--json") ? (Object) isController : isController ? "yes" : null,
                         node[2]);
             });
-            return CommandOutput.print(call, table);
+            int code = CommandOutput.print(call, table);
+            call.out().flush();
+            Map<Integer, String> racks = new TreeMap<>();
+            nodes.forEach((id, node) -> racks.put(id, Objects.toString(node[1], "")));
+            warnOfRacks(call, cluster, new Racks(racks), partitions);
+            return code;
         }
+    }
+
+    /** Prints what the loss of a rack would cost. It goes to standard error, because scripts read the table. */
+    private static void warnOfRacks(
+            TypedCommand call, Cluster cluster, Racks racks, List<MetadataResponsePartition> partitions) {
+        if (!racks.areUsed()) {
+            return;
+        }
+        List<Integer> voters = List.of();
+        try {
+            voters = voters(cluster);
+        } catch (CommandException unknown) {
+            call.err().println("The racks of the voters were not checked: " + unknown.getMessage());
+        }
+        long atRisk = partitions.stream()
+                .filter(partition -> racks.areReplicasAtRisk(partition.replicaNodes()))
+                .count();
+        racks.warnings(voters, atRisk).forEach(warning -> call.err().println("Warning: " + warning));
+    }
+
+    private static List<Integer> voters(Cluster cluster) {
+        DescribeQuorumRequestData request = new DescribeQuorumRequestData()
+                .setTopics(List.of(new DescribeQuorumRequestData.TopicData()
+                        .setTopicName(Topic.CLUSTER_METADATA_TOPIC_NAME)
+                        .setPartitions(List.of(new DescribeQuorumRequestData.PartitionData()))));
+        DescribeQuorumResponseData response = cluster.any(request, new DescribeQuorumResponseData());
+        CommandException.check("the quorum", response.errorCode(), response.errorMessage());
+        var log = response.topics().getFirst().partitions().getFirst();
+        CommandException.check("the quorum", log.errorCode(), log.errorMessage());
+        return log.currentVoters().stream()
+                .map(DescribeQuorumResponseData.ReplicaState::replicaId)
+                .toList();
     }
 
     /** Returns the sorted ids of all registered nodes, including those that are down. */

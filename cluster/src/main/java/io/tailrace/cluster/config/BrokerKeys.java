@@ -2,6 +2,7 @@
 package io.tailrace.cluster.config;
 
 import io.tailrace.cluster.config.BrokerSynonym.Unit;
+import io.tailrace.cluster.controller.scaling.RackSpread;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import java.util.HashMap;
 import java.util.List;
@@ -46,6 +47,13 @@ public final class BrokerKeys {
                     null,
                     null,
                     "Set while the node runs with node.storage=none: it keeps no partitions.")
+            .define(
+                    RackSpread.KEY,
+                    Type.STRING,
+                    null,
+                    null,
+                    "For all nodes: a checksum of the nodes and racks over which the controller has last spread the"
+                            + " replicas. Delete it to spread them again, or set it to off to keep them in their racks.")
             .build();
 
     /**

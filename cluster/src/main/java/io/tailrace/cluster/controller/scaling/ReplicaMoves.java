@@ -110,8 +110,8 @@ public final class ReplicaMoves {
 
     /**
      * Stops the controller's automatic moves from undoing a reassignment that an operator has requested. Nodes lose
-     * their state "joining", so that they receive no further replicas, and the affected topics keep the replication
-     * factor that the operator chose. A cancellation or a rejected request has no such effect.
+     * their state "joining", so that they receive no further replicas, spreading over racks ends, and the affected
+     * topics keep the replication factor that the operator chose. A cancellation or a rejected request has no such effect.
      */
     public void leaveToOperator(AlterReassignments request, ControllerReply reply, Draft draft) {
         Set<TopicPartition> moved = reply instanceof ReassignmentsAltered altered
@@ -142,6 +142,7 @@ public final class ReplicaMoves {
                 .forEach(it ->
                         changes.add(new ConfigChanged(ConfigTarget.topic(it), Map.of(), List.of(WantedReplicas.KEY))));
         draft.emitEach(changes);
+        RackSpread.finish(draft);
     }
 
     /**
@@ -229,6 +230,9 @@ public final class ReplicaMoves {
                 : WantedReplicas.atLeast(internal.replicationFactor());
         TopicMoves plan = new TopicMoves(topic, nodes);
         plan.replace(wanted.min(), wanted.max());
+        if (nodes.spreadsRacks()) {
+            plan.spreadRacks();
+        }
         plan.fill();
         if (nodes.isChanging() || !plan.moves().isEmpty()) {
             plan.spreadLeaders();
@@ -266,6 +270,10 @@ public final class ReplicaMoves {
         nothingToMove = true;
         wasBlocked = blocked;
         blocked = false;
+        if (idle && nodes.spreadsRacks()) {
+            RackSpread.finish(draft);
+            settings = draft.image().brokerConfigs();
+        }
         if (idle && !nodes.joining().isEmpty()) {
             draft.emitEach(nodes.joining().stream()
                     .map(node -> new ConfigChanged(ConfigTarget.broker(node), Map.of(), List.of(ScalingNodes.KEY)))

@@ -6,6 +6,7 @@ import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.protocol.Racks;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -83,6 +84,8 @@ public final class ScalingNodes {
     private final ClusterImage image;
     private final ReplicaIndex index;
     private final NodeLoads loads;
+    private final Racks racks;
+    private final boolean spreadsRacks;
 
     /** @param stopping the nodes that are about to shut down, and so must not receive replicas */
     ScalingNodes(ClusterImage image, ReplicaIndex index, NodeLoads loads, Set<Integer> stopping) {
@@ -110,6 +113,8 @@ public final class ScalingNodes {
                 default -> (active ? takers : away).add(node);
             }
         }
+        racks = RackSpread.racks(image);
+        spreadsRacks = away.isEmpty() && RackSpread.isDue(image);
     }
 
     /** Returns a node's scaling state, or an empty string if it has none. */
@@ -250,6 +255,19 @@ public final class ScalingNodes {
                         .thenComparing(byLoad))
                 .map(OptionalInt::of)
                 .orElse(OptionalInt.empty());
+    }
+
+    /**
+     * Returns true if existing replicas are to be spread over the racks now. That waits while a node is away, because
+     * it may be the only one of its rack.
+     */
+    boolean spreadsRacks() {
+        return spreadsRacks;
+    }
+
+    /** Returns the racks of all nodes. */
+    Racks racks() {
+        return racks;
     }
 
     /** Returns the racks of some nodes. */

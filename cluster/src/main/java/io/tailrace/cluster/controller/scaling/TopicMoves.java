@@ -5,6 +5,7 @@ import io.tailrace.cluster.controller.ReassignmentChanges;
 import io.tailrace.cluster.controller.scaling.MoveQueue.Move;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.protocol.Racks;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Plans where the replicas of one topic go while nodes join and leave.
  *
- * <p>It moves only the replicas on leaving or lost nodes, and as many others as joining nodes need for an equal share.
+ * <p>It moves only the replicas on leaving or lost nodes, those that crowd a rack ({@link RackSpread}), and as many
+ * others as joining nodes need for an equal share.
  * Afterwards the nodes differ by at most one replica of the topic and one preferred leader, as far as the remaining
  * replicas allow. A move never reduces the number of racks that a partition spans. A partition without a leader does
  * not move; nor does a replica that fits on no disk, or that only a restarting node can take. A running reassignment is
@@ -130,6 +132,27 @@ final class TopicMoves {
                 while (target.size() > max && removeOne(partition, target)) {
                     continue;
                 }
+            }
+        }
+    }
+
+    /** Moves replicas out of a rack that has most of a partition's replicas, as far as other racks have nodes and space. */
+    void spreadRacks() {
+        Racks racks = nodes.racks();
+        for (PartitionImage partition : topic.partitions()) {
+            List<Integer> target = targets.get(partition.index());
+            while (isSettled(partition) && racks.areReplicasAtRisk(target)) {
+                Comparator<Integer> byRack = Comparator.comparingInt(node -> racks.countBeside(node, target));
+                int giver = Collections.max(target, byRack.thenComparing(byLoad()));
+                Optional<Integer> taker = nodes.takers().stream()
+                        .filter(node -> !target.contains(node)
+                                && racks.countBeside(node, target) <= racks.countBeside(giver, target) - 2
+                                && nodes.fits(node, nodes.bytes(topic, partition.index())))
+                        .min(byRack.thenComparing(byLoad()));
+                if (taker.isEmpty()) {
+                    break;
+                }
+                move(partition.index(), target.indexOf(giver), taker.get());
             }
         }
     }
@@ -332,7 +355,9 @@ final class TopicMoves {
         }
         List<Integer> after = new ArrayList<>(target);
         after.set(after.indexOf(giver), taker);
-        return nodes.racks(after).size() >= nodes.racks(target).size();
+        Racks racks = nodes.racks();
+        return nodes.racks(after).size() >= nodes.racks(target).size()
+                && (!racks.areReplicasAtRisk(after) || racks.maxInOneRack(after) <= racks.maxInOneRack(target));
     }
 
     private void move(int partition, int place, int taker) {

@@ -10,6 +10,7 @@ import io.tailrace.cluster.controller.ControllerConfig.TopicDefaults;
 import io.tailrace.cluster.controller.ControllerEvent.LeadershipChanged;
 import io.tailrace.cluster.controller.ControllerEvent.Ticked;
 import io.tailrace.cluster.controller.ControllerHarness;
+import io.tailrace.cluster.controller.InternalTopic;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigPolicy;
@@ -52,15 +53,7 @@ final class ScaledCluster {
     private static final long TICK_MS = 2_000;
     private static final int ROUNDS = 100_000;
 
-    final ControllerHarness harness = ControllerHarness.leading(
-            new ControllerConfig(
-                    ControllerHarness.NODE,
-                    ControllerHarness.CLUSTER,
-                    new TopicDefaults(1, 3, true),
-                    Map.of(),
-                    Optional.empty(),
-                    new Liveness(6_000, 1_000, true, 60_000, REPLACEMENT_MS)),
-            ConfigPolicy.permissive());
+    final ControllerHarness harness;
 
     /** Replicas that caught up: partition and node. */
     final List<String> copies = new ArrayList<>();
@@ -91,6 +84,23 @@ final class ScaledCluster {
     private final Set<TopicPartition> behind = new LinkedHashSet<>();
     private final Map<TopicPartition, List<Integer>> complete = new HashMap<>();
     private ClusterImage seen = ClusterImage.empty("");
+
+    ScaledCluster() {
+        this(List.of());
+    }
+
+    ScaledCluster(List<InternalTopic> internalTopics) {
+        harness = ControllerHarness.leading(
+                new ControllerConfig(
+                        ControllerHarness.NODE,
+                        ControllerHarness.CLUSTER,
+                        new TopicDefaults(1, 3, true),
+                        Map.of(),
+                        Optional.empty(),
+                        new Liveness(6_000, 1_000, true, 60_000, REPLACEMENT_MS),
+                        internalTopics),
+                ConfigPolicy.permissive());
+    }
 
     void join(int... nodes) {
         IntStream.of(nodes).forEach(node -> join(node, Map.of()));

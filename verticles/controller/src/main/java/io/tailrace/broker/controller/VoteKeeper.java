@@ -3,25 +3,25 @@ package io.tailrace.broker.controller;
 
 import io.tailrace.cluster.controller.scaling.StoppingNodes;
 import io.tailrace.cluster.controller.scaling.VoteMove;
+import io.tailrace.cluster.controller.scaling.VotePlanner;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerRequest.BrokerHeartbeat;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.cluster.metadata.QuorumView;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves votes in the metadata log from departing nodes to nodes that stay, one at a time ({@link VoteMove}). A move
- * that fails is retried at the next tick.
+ * Moves votes in the metadata log between nodes, one at a time ({@link VotePlanner}). A move that fails
+ * is retried at the next tick.
  *
  * <p>Runs on the controller's context.
  */
@@ -33,13 +33,7 @@ final class VoteKeeper {
     private final int nodeId;
     private final MetadataLog log;
     private final QuorumChange change;
-    private final int votersMost;
-
-    /**
-     * The members of the metadata log that do not count as newcomers: those present when this node became leader, and
-     * those offered a vote since. Empty while another node leads.
-     */
-    private final Set<Integer> settled = new HashSet<>();
+    private final VotePlanner planner;
 
     private record Stopping(long sinceNanos, long lastNanos) {}
 
@@ -52,7 +46,7 @@ final class VoteKeeper {
         this.nodeId = nodeId;
         this.log = log;
         this.change = new QuorumChange(nodeId, log);
-        this.votersMost = votersMost;
+        this.planner = new VotePlanner(votersMost);
     }
 
     /** Returns the voters of the metadata log. */
@@ -91,20 +85,10 @@ final class VoteKeeper {
         }
         QuorumView quorum = log.describe();
         if (quorum.leaderId() != nodeId) {
-            settled.clear();
             return;
         }
-        Set<Integer> members = Stream.concat(quorum.voters().stream(), quorum.observers().stream())
-                .map(QuorumView.Member::nodeId)
-                .collect(Collectors.toSet());
-        if (settled.isEmpty()) {
-            settled.addAll(members);
-        }
-        Set<Integer> newcomers = new HashSet<>(members);
-        newcomers.removeAll(settled);
-        VoteMove.next(quorum, image, newcomers, stopping(), votersMost).ifPresent(move -> {
+        planner.next(quorum, image, stopping(), SteadyClock.nowMs()).ifPresent(move -> {
             moving = true;
-            move.to().ifPresent(settled::add);
             carryOut(vertx, move)
                     .onFailure(failure -> LOG.info(
                             "node={} keeps its vote in the metadata log for now: {}",

@@ -9,6 +9,7 @@ import io.micrometer.core.instrument.Tags;
 import io.tailrace.broker.group.GroupLags;
 import io.tailrace.broker.nodes.StateMemory;
 import io.tailrace.cluster.bus.DescribePartitions;
+import io.tailrace.cluster.controller.scaling.RackSpread;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.MoveProgress;
 import io.tailrace.cluster.metadata.PartitionImage;
@@ -71,6 +72,7 @@ final class StateMeters {
                         topic,
                         partition ->
                                 partition.isr().size() < partition.replicas().size()));
+        registerRackRisks(registry);
         moves(
                 registry,
                 "tailrace.moves.replicas",
@@ -104,6 +106,21 @@ final class StateMeters {
         topics = new TopicMeters(registry);
         lag = MultiGauge.builder("tailrace.group.lag.records")
                 .description("From what a group committed to the high watermark; the " + MAX_LAG_SERIES + " largest")
+                .register(registry);
+    }
+
+    private void registerRackRisks(MeterRegistry registry) {
+        Gauge.builder(
+                        "tailrace.cluster.voters.rack.at.risk",
+                        metadata,
+                        view -> RackSpread.racks(view.image()).areVotersAtRisk(view.voters()) ? 1 : 0)
+                .description("1 if the loss of one rack would leave no majority of the voters")
+                .register(registry);
+        Gauge.builder(
+                        "tailrace.cluster.partitions.rack.at.risk",
+                        metadata,
+                        view -> RackSpread.partitionsAtRisk(view.image()))
+                .description("Partitions with most of their replicas in one rack")
                 .register(registry);
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.admin;
 
+import io.tailrace.cluster.controller.scaling.RackSpread;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
@@ -84,6 +85,10 @@ final class ClusterPages {
                 .put("partitions", partitions)
                 .put("offlinePartitions", offline)
                 .put("underReplicatedPartitions", underReplicated)
+                .put(
+                        "rackWarnings",
+                        new JsonArray(RackSpread.racks(image)
+                                .warnings(metadata.voters(), RackSpread.partitionsAtRisk(image))))
                 .put("bytes", sample.bytes())
                 .put("moves", metadata.moves().map(NodeRemoval::json).orElse(null))
                 .put("directories", directories(image, sample));
