@@ -130,14 +130,22 @@
     <selenium.version>4.40.0</selenium.version>
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.12.10</nullaway.version>
+    <jacoco.version>0.8.16</jacoco.version>
+    <!-- Set by the profile "coverage" -->
+    <coverage.agent/>
+    <!-- Without the profile "lint", only the checks that the profile "error-prone" names -->
+    <lint.defaults>-XepDisableAllChecks</lint.defaults>
     <!-- Of the checks of main code (profile error-prone) all but two: tests pass null on purpose, and read back what they sent without looking at the future. -->
     <lint.tests>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:ReferenceEquality:ERROR -Xep:EqualsGetClass:ERROR -Xep:IntLongMath:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:MissingOverride:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:DefaultCharset:ERROR -Xep:StreamResourceLeak:ERROR -Xep:WaitNotInLoop:ERROR -Xep:ThreadPriorityCheck:ERROR -Xep:JdkObsolete:ERROR</lint.tests>
     <palantir.version>2.72.0</palantir.version>
     <!-- The first compiler only: tests are over before the second has paid for itself, and it takes the core that brokers need.
          That flag shrinks the code cache to 48 MiB; the JVM would keep discarding compiled code, each time in a full collection. -->
-    <test.jvm.args>-Xmx1g -XX:+UseParallelGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:MetaspaceSize=256m -Dio.netty.tryReflectionSetAccessible=true --enable-native-access=ALL-UNNAMED</test.jvm.args>
-    <!-- tags of integration tests: which to run, all if empty, and which not -->
-    <test.groups/>
+    <test.jvm.args>-Xmx1g -XX:+UseParallelGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:MetaspaceSize=256m -Dio.netty.tryReflectionSetAccessible=true --enable-native-access=ALL-UNNAMED -Dtailrace.test.all=${test.all} @{coverage.agent}</test.jvm.args>
+    <!-- false lets a test run fewer seeds -->
+    <test.all>false</test.all>
+    <!-- The tags of the integration tests to run; all if empty -->
+    <test.groups>smoke</test.groups>
+    <!-- The tags of the unit and integration tests to leave out -->
     <test.groups.excluded>cluster | browser | foreign-clients | ecosystem | kafka-peer | share-groups</test.groups.excluded>
     <!-- Integration test classes that run at a time, in the order of LongestFirst -->
     <test.classes.at.a.time>3</test.classes.at.a.time>
@@ -279,10 +287,29 @@
                   <id>default-compile</id>
                   <configuration>
                     <compilerArgs combine.children="append">
-                      <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.tailrace -Xep:FutureReturnValueIgnored:ERROR -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:ReferenceEquality:ERROR -Xep:EqualsGetClass:ERROR -Xep:IntLongMath:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:MissingOverride:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:DefaultCharset:ERROR -Xep:StreamResourceLeak:ERROR -Xep:WaitNotInLoop:ERROR -Xep:ThreadPriorityCheck:ERROR -Xep:JdkObsolete:ERROR</arg>
+                      <arg>-Xplugin:ErrorProne ${lint.defaults} -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.tailrace -Xep:FutureReturnValueIgnored:ERROR -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:ReferenceEquality:ERROR -Xep:EqualsGetClass:ERROR -Xep:IntLongMath:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:MissingOverride:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:DefaultCharset:ERROR -Xep:StreamResourceLeak:ERROR -Xep:WaitNotInLoop:ERROR -Xep:ThreadPriorityCheck:ERROR -Xep:JdkObsolete:ERROR</arg>
                     </compilerArgs>
                   </configuration>
                 </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
+    <profile>
+      <!-- For .ci/run: adds Error Prone's default checks, and checks the tests too -->
+      <id>lint</id>
+      <properties>
+        <lint.defaults>-XepDisableAllWarnings</lint.defaults>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <executions>
                 <execution>
                   <id>default-testCompile</id>
                   <configuration>
@@ -295,6 +322,33 @@
             </plugin>
           </plugins>
         </pluginManagement>
+      </build>
+    </profile>
+    <profile>
+      <!-- For .ci/coverage: all test JVMs append to one file -->
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>${jacoco.version}</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>prepare-agent</goal>
+                </goals>
+                <configuration>
+                  <propertyName>coverage.agent</propertyName>
+                  <destFile>${maven.multiModuleProjectDirectory}/target/coverage/jacoco.exec</destFile>
+                  <includes>
+                    <include>io.tailrace.*</include>
+                  </includes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
       </build>
     </profile>
     <profile>
@@ -345,9 +399,11 @@
       </properties>
     </profile>
     <profile>
-      <!-- Adds the tests with several nodes or processes, chaos and browsers: docs/testing.md -->
+      <!-- Adds all other integration tests, more seeds, several nodes, chaos and browsers: docs/testing.md -->
       <id>cluster</id>
       <properties>
+        <test.all>true</test.all>
+        <test.groups/>
         <test.groups.excluded>foreign-clients | ecosystem | kafka-peer</test.groups.excluded>
       </properties>
     </profile>
@@ -493,6 +549,7 @@
           <version>3.5.3</version>
           <configuration>
             <argLine>${test.jvm.args} --add-opens=java.base/sun.nio.ch=ALL-UNNAMED</argLine>
+            <excludedGroups>${test.groups.excluded}</excludedGroups>
             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
           </configuration>
         </plugin>
@@ -544,15 +601,6 @@
               </licenseHeader>
             </java>
           </configuration>
-          <executions>
-            <execution>
-              <id>format-check</id>
-              <phase>validate</phase>
-              <goals>
-                <goal>check</goal>
-              </goals>
-            </execution>
-          </executions>
         </plugin>
       </plugins>
     </pluginManagement>

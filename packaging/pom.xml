@@ -19,59 +19,67 @@
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-broker</artifactId><version>${project.version}</version></dependency>
   </dependencies>
 
-  <build>
-    <plugins>
-      <plugin>
-        <!-- Whose the libraries are, and under which licence -->
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>license-maven-plugin</artifactId>
-        <version>2.7.0</version>
-        <executions>
-          <execution>
-            <id>licences</id>
-            <phase>prepare-package</phase>
-            <goals>
-              <goal>add-third-party</goal>
-            </goals>
-            <configuration>
-              <acceptPomPackaging>true</acceptPomPackaging>
-              <excludedScopes>test</excludedScopes>
-              <excludedGroups>io.tailrace</excludedGroups>
-              <outputDirectory>${project.build.directory}/licences</outputDirectory>
-              <thirdPartyFilename>LIBRARIES.txt</thirdPartyFilename>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-assembly-plugin</artifactId>
-        <version>3.7.1</version>
-        <executions>
-          <execution>
-            <id>archives</id>
-            <phase>package</phase>
-            <goals>
-              <goal>single</goal>
-            </goals>
-            <configuration>
-              <finalName>tailrace-${project.version}</finalName>
-              <appendAssemblyId>false</appendAssemblyId>
-              <attach>false</attach>
-              <tarLongFileMode>posix</tarLongFileMode>
-              <!-- None: files are as old as they are. Of two jars of one age the launcher and the JVM would take one for the other. -->
-              <outputTimestamp>-</outputTimestamp>
-              <descriptors>
-                <descriptor>archive.xml</descriptor>
-              </descriptors>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
-
   <profiles>
+    <profile>
+      <!-- A build that only tests needs no archives. -->
+      <id>archive</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <!-- Whose the libraries are, and under which licence -->
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>license-maven-plugin</artifactId>
+            <version>2.7.0</version>
+            <executions>
+              <execution>
+                <id>licences</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>add-third-party</goal>
+                </goals>
+                <configuration>
+                  <acceptPomPackaging>true</acceptPomPackaging>
+                  <excludedScopes>test</excludedScopes>
+                  <excludedGroups>io.tailrace</excludedGroups>
+                  <outputDirectory>${project.build.directory}/licences</outputDirectory>
+                  <thirdPartyFilename>LIBRARIES.txt</thirdPartyFilename>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-assembly-plugin</artifactId>
+            <version>3.7.1</version>
+            <executions>
+              <execution>
+                <id>archives</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>single</goal>
+                </goals>
+                <configuration>
+                  <finalName>tailrace-${project.version}</finalName>
+                  <appendAssemblyId>false</appendAssemblyId>
+                  <attach>false</attach>
+                  <tarLongFileMode>posix</tarLongFileMode>
+                  <!-- None: files are as old as they are. Of two jars of one age the launcher and the JVM would take one for the other. -->
+                  <outputTimestamp>-</outputTimestamp>
+                  <descriptors>
+                    <descriptor>archive.xml</descriptor>
+                  </descriptors>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- Needs the network, so it is not in every build -->
       <id>sbom</id>

@@ -11,7 +11,7 @@ ARG PROFILES=launcher
 # bin/release puts the archive into the folder release; without it Maven builds one.
 RUN set -- release/tailrace-*.tar.gz \
  && if [ ! -e "$1" ]; then \
-      mvn -q -B -P $PROFILES -Dkafka.tools.skip=false -DskipTests -Dspotless.check.skip=true -Denforcer.skip=true -pl packaging -am package \
+      mvn -q -B -P $PROFILES -Dkafka.tools.skip=false -DskipTests -Denforcer.skip=true -pl packaging -am package \
       && set -- packaging/target/tailrace-*.tar.gz; \
     fi \
  && mkdir /tailrace && tar -xzf "$1" --strip-components=1 -C /tailrace

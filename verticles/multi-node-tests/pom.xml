@@ -29,7 +29,6 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <excludedGroups>${test.groups.excluded}</excludedGroups>
           <systemPropertyVariables>
             <!-- The system tests may run at the same time: FreePorts -->
             <tailrace.test.first.port>10000</tailrace.test.first.port>

@@ -12,9 +12,11 @@ import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs each example against a node and checks its result. */
+@Tag("smoke")
 class ExamplesIT {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);

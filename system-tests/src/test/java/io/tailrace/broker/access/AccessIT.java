@@ -70,10 +70,12 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** TLS, SASL and access rules, with stock clients. A client of the plain listener is ANONYMOUS, and may do everything here. */
+@Tag("smoke")
 class AccessIT {
 
     @TempDir

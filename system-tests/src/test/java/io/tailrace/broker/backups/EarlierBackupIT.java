@@ -22,6 +22,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * This release restores and continues a backup that 66cc1406 wrote. The sample has two points or more, a committed, an aborted and an open
  * transaction, a group, a user, and a deleted topic.
  */
+@Tag("smoke")
 final class EarlierBackupIT {
 
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);

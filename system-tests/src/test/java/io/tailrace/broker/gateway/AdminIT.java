@@ -28,12 +28,14 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Administration over HTTP, seen from the other side by Kafka's own admin client. */
 @Timeout(120)
+@Tag("smoke")
 final class AdminIT {
 
     @TempDir

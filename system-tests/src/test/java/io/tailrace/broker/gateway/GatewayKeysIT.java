@@ -34,6 +34,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,6 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Private channels: tokens that open some keys of a topic, the newest records of a key, and the members there. */
 @Timeout(120)
+@Tag("smoke")
 final class GatewayKeysIT {
 
     private static final String CREDIT = ",\"credit\":{\"records\":10000,\"bytes\":10000000}}";

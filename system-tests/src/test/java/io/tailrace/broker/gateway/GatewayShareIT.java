@@ -14,10 +14,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members of share groups over WebSockets. Locks last an hour, so no record is delivered again because of a timeout. */
+@Tag("smoke")
 class GatewayShareIT {
 
     @TempDir

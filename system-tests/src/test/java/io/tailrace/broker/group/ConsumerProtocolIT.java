@@ -30,12 +30,14 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Stock Java consumers with {@code group.protocol=consumer} against a node on real files and sockets. */
 @Timeout(120)
+@Tag("smoke")
 final class ConsumerProtocolIT {
 
     @TempDir

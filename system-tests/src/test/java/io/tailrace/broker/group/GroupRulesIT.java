@@ -61,6 +61,7 @@ import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,6 +70,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The rules about groups that an operator sets, and offsets in every version of their requests, with stock clients and by hand. */
 @Timeout(180)
+@Tag("smoke")
 final class GroupRulesIT {
 
     @TempDir

@@ -8,10 +8,12 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a node loads from {@code tailrace.jar} and the jars beside it, as Maven has packaged them. */
+@Tag("smoke")
 class PackagedJarIT {
 
     /** The order of the jars decides: were Ratis' own first, an idle node would be busier and a start slower, without a word. */

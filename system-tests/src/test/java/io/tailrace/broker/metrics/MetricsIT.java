@@ -33,12 +33,14 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The metrics that a node exposes to Prometheus, after Kafka clients and a browser have used it. */
 @Timeout(120)
+@Tag("smoke")
 final class MetricsIT {
 
     private static final Pattern NAME = Pattern.compile("\\b((?:tailrace|jvm|process)_[a-z_]+)\\{");

@@ -44,10 +44,12 @@ import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The reactive client, beside Kafka's own, against a node. */
+@Tag("smoke")
 class ReactiveClientIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -28,10 +28,12 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The registry of one node, over HTTP and through its topic. Each test begins without the topic. */
+@Tag("smoke")
 class SchemaRegistryIT {
 
     private static final String TOPIC = "_schemas";

@@ -24,8 +24,11 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class SimulationTest {
 
-    private static final int QUICK_SEEDS = 10;
-    private static final int QUICK_TIERED_SEEDS = 4;
+    /** Set by {@code -Pcluster} and {@code bin/test}. */
+    private static final boolean ALL = Boolean.getBoolean("tailrace.test.all");
+
+    private static final int QUICK_SEEDS = ALL ? 10 : 3;
+    private static final int QUICK_TIERED_SEEDS = ALL ? 4 : 1;
 
     /** Each change of the broker changes all traces, so a mistake needs many chances. The search ends at the first hit. */
     private static final int MAX_SEEDS_FOR_A_MISTAKE = 300;
@@ -41,6 +44,10 @@ class SimulationTest {
 
     static LongStream tieredSeeds() {
         return seeds(QUICK_TIERED_SEEDS);
+    }
+
+    static LongStream repeatedSeeds() {
+        return ALL ? LongStream.of(2, 5, 9) : LongStream.of(2);
     }
 
     private static LongStream seeds(int quickCount) {
@@ -77,6 +84,7 @@ class SimulationTest {
     }
 
     /** Each seed showed its fault when that was fixed. A change that reorders tasks gives it another trace. */
+    @Tag("cluster")
     @ParameterizedTest(name = "{1}")
     @CsvSource({
         "41, a transaction of protocol 1 stays open after a new epoch on the same coordinator",
@@ -121,7 +129,7 @@ class SimulationTest {
 
     /** A second class loader gives all objects other identity hashes, and starts with fresh static fields. */
     @ParameterizedTest(name = "seed {0}")
-    @ValueSource(longs = {2, 5, 9})
+    @MethodSource("repeatedSeeds")
     void hasTheSameTraceTwice(long seed) {
         Report first = SIMULATOR.run(Scenario.of(seed), directory);
         Report second = SecondCopy.SIMULATOR.run(Scenario.of(seed), directory);
@@ -135,6 +143,7 @@ class SimulationTest {
         static final Simulator SIMULATOR = new Simulator();
     }
 
+    @Tag("cluster")
     @ParameterizedTest(name = "{0}")
     @CsvSource({
         "ACKNOWLEDGEMENT_BEFORE_SYNC, TOO_FEW_DISKS|INCOMPLETE_REPLICA",

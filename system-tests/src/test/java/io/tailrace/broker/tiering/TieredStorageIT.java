@@ -47,6 +47,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -111,6 +112,7 @@ final class TieredStorageIT {
     }
 
     @Test
+    @Tag("smoke")
     void readersNoticeNothing() throws Exception {
         try (BrokerFixture node = start();
                 Admin admin = node.admin()) {

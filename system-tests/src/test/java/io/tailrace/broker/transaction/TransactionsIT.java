@@ -37,10 +37,12 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Stock transactional producers and consumers that read what is committed, against a node. */
+@Tag("smoke")
 class TransactionsIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

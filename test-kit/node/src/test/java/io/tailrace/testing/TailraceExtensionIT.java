@@ -13,11 +13,13 @@ import java.time.Duration;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests of an application, with the node as applications get it. */
 @ExtendWith({VertxExtension.class, TailraceExtension.class})
+@Tag("smoke")
 class TailraceExtensionIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: Apache-2.0
+version: 2
+updates:
+  - package-ecosystem: maven
+    directory: /
+    schedule: { interval: weekly }
+    groups:
+      # Vert.x is built against one version of Netty.
+      vertx-and-netty:
+        patterns: ['io.vertx:*', 'io.netty:*']
+  - package-ecosystem: npm
+    directory: websocket-gateway/src/test/js
+    schedule: { interval: monthly }
+  - package-ecosystem: gomod
+    directories:
+      - system-tests/src/test/resources/foreign-clients/go
+      - system-tests/src/test/resources/foreign-clients/schemas
+    schedule: { interval: monthly }
+  - package-ecosystem: docker
+    directory: conf/container
+    schedule: { interval: weekly }
+  - package-ecosystem: github-actions
+    directory: /
+    schedule: { interval: monthly }

@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: Apache-2.0
+name: full
+on:
+  pull_request:
+  push:
+    branches: [main]
+permissions:
+  contents: read
+concurrency:
+  group: full-${{ github.ref }}
+  cancel-in-progress: true
+jobs:
+  run:
+    runs-on: ubuntu-latest
+    # The script installs Debian's packages, as root. Chromium needs more shared memory than the default.
+    container:
+      image: debian:trixie
+      options: --init --shm-size=1g
+    timeout-minutes: 90
+    steps:
+      - run: apt-get -q update && apt-get -q -y install git curl procps
+      - uses: actions/checkout@v4
+      - uses: azure/setup-helm@v4
+      - run: .ci/run
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: reports
+          path: |
+            **/target/*-reports
+            system-tests/target/simulation
+            system-tests/target/chaos
