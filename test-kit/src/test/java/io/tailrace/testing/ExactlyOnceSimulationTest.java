@@ -25,6 +25,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Two members process records exactly once, among random outages, expired transactions, rebalances, hanging calls and frequent keys. The
  * seed decides the records and the faults, but not the timing of threads. {@code -Dtailrace.seed=N -Druns=M} tries others.
  */
+@Tag("cluster")
 class ExactlyOnceSimulationTest extends ProcessingFixture {
 
     private static final int RECORDS = 400;

@@ -47,6 +47,7 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -150,6 +151,7 @@ abstract class MirrorCases {
     }
 
     @Test
+    @Tag("smoke")
     void copiesAllCodecsAndTransactionsByteForByte() throws Exception {
         TopicPartition partition = source.topic("bytes", 1);
         for (String codec : List.of("none", "gzip", "snappy", "lz4", "zstd")) {

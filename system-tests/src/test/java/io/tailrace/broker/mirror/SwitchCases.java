@@ -28,6 +28,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The cases about the switch and the way back. They share the source and the node with those about copying. */
@@ -197,6 +198,7 @@ abstract class SwitchCases extends MirrorCases {
     }
 
     @Test
+    @Tag("smoke")
     void aGroupContinuesAtItsRecordAndOneThatHasMovedKeepsItsOffset() throws Exception {
         TopicPartition partition = source.topic("grouped", 1);
         source.write(partition, "v", 100);

@@ -27,12 +27,14 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Damages, deletes and replaces objects and catalogs under a running backup, restarts it, and adds a second writer. {@code
  * -Dtailrace.seeds=10000} runs more seeds. {@code -Dtailrace.seed=N} repeats one, or names the first of them.
  */
+@Tag("cluster")
 final class DamageSimulationTest {
 
     private static final int SEEDS =

@@ -23,7 +23,7 @@ import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the files of src/main/web from memory: the console and the browser client. The first request reads and
+ * Serves the files of the modules' src/main/web from memory: the console and the browser client. The first request reads and
  * compresses them, once for the whole process, so that they do not slow down the start of the node.
  *
  * <p>The page loads its scripts and styles from {@code /console/VERSION/}, where the version is a hash of all files.
