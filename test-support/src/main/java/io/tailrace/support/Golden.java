@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 
 /**
  * Files of the repository that follow from the code. A test compares; {@code mvn verify -Dtailrace.regenerate=true} writes them instead.
@@ -22,7 +23,7 @@ public final class Golden {
     private static Path repository() {
         Path folder = Path.of("").toAbsolutePath();
         while (Files.notExists(folder.resolve(".mvn"))) {
-            folder = folder.getParent();
+            folder = Objects.requireNonNull(folder.getParent(), "the tests run outside the repository");
         }
         return folder;
     }

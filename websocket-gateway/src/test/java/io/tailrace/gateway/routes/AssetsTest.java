@@ -13,7 +13,7 @@ final class AssetsTest {
     /** The program reads its files from a jar, where folders cannot be listed. */
     @Test
     void everyFileOfTheConsoleIsServed() throws Exception {
-        try (Stream<Path> files = Files.list(Path.of("src", "main", "web", "console"))) {
+        try (Stream<Path> files = Files.list(Path.of("console/src/main/web/console"))) {
             assertThat(Assets.load().paths())
                     .containsAll(
                             files.map(file -> "/console/" + file.getFileName()).toList());
