@@ -130,7 +130,9 @@ final class TidyTest {
     void absolutePathsBeginWithAKnownName() {
         Pattern unknown =
                 Pattern.compile("(?<![^\\s\"'`=:(\\[>])/(?!(%s|%s)/)[a-z]+/[a-z.]".formatted(FOLDERS, NOT_FILES));
-        assertThat(SOURCES.stream().flatMap(source -> matches(source, unknown).stream()))
+        assertThat(SOURCES.stream()
+                        .filter(source -> !source.path().equals("mvnw")) // Apache's script, with parts of URLs
+                        .flatMap(source -> matches(source, unknown).stream()))
                 .as("use a relative path, or add the first name of a new route to NOT_FILES")
                 .isEmpty();
     }
