@@ -114,6 +114,10 @@ final class BackupDriver {
         }
     }
 
+    private long steadyMs() {
+        return dependencies.steadyClock().getAsLong();
+    }
+
     private long nowMs() {
         return dependencies.clock().getAsLong();
     }
@@ -268,7 +272,7 @@ final class BackupDriver {
     }
 
     private void listIfDue(BackupRun current, BackupFolder folder) {
-        if (listing != null || nowMs() < nextListingMs) {
+        if (listing != null || steadyMs() < nextListingMs) {
             return;
         }
         Set<ObjectId> missing = new HashSet<>(current.neededObjects().keySet());
@@ -301,7 +305,7 @@ final class BackupDriver {
         }
         Listing found = listing.join();
         listing = null;
-        nextListingMs = nowMs() + rules.intervalMs() * (INTERVALS_PER_LISTING + found.names() / NAMES_PER_PAGE);
+        nextListingMs = steadyMs() + rules.intervalMs() * (INTERVALS_PER_LISTING + found.names() / NAMES_PER_PAGE);
         current.onDamage(found.missing().stream()
                 .map(it -> new VerifyPass.Damage(
                         BackupFolder.DATA, it, true, "the object " + folderName + "/data/" + it.leaf() + " is missing"))
@@ -311,10 +315,10 @@ final class BackupDriver {
 
     private void sweepIfDue(BackupFolder folder, Catalog catalog) {
         long nowMs = nowMs();
-        if (nowMs < nextSweepMs || !sweep.isDone()) {
+        if (steadyMs() < nextSweepMs || !sweep.isDone()) {
             return;
         }
-        nextSweepMs = nowMs + Math.min(PointRetention.HOUR_MS, rules.retentionMs() / 4);
+        nextSweepMs = steadyMs() + Math.min(PointRetention.HOUR_MS, rules.retentionMs() / 4);
         // While restore points are partial, extend the retention so that the last point with all records is not
         // deleted.
         long retentionMs = catalog.partialSinceMs() > Catalog.NEVER

@@ -4,6 +4,7 @@ package io.tailrace.broker.backup;
 import io.tailrace.broker.backup.format.BackupFolder;
 import io.tailrace.broker.store.Deadlines;
 import io.tailrace.broker.store.StoreLostException;
+import io.tailrace.protocol.time.SteadyClock;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.Map;
@@ -87,7 +88,7 @@ final class BackupLoop implements BackupDriver.Host {
         this.state = state;
         this.publish = publish;
         var dependencies = new BackupRun.Dependencies(
-                rules, nodes, services::logConfig, System::currentTimeMillis, COMPACTED_SLACK_BYTES);
+                rules, nodes, services::logConfig, System::currentTimeMillis, SteadyClock::nowMs, COMPACTED_SLACK_BYTES);
         this.driver = new BackupDriver(this, dependencies, checks, random, publish);
     }
 

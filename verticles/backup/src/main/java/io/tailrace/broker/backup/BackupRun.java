@@ -63,6 +63,8 @@ final class BackupRun {
 
     /**
      * @param settings adds the node's defaults to the settings of a topic
+     * @param clock the wall clock, for the times that the store keeps
+     * @param steadyClock for intervals
      * @param slackBytes how much the backup of a compacted partition may grow beyond twice its size before it is
      *     uploaded again
      */
@@ -71,12 +73,16 @@ final class BackupRun {
             BackupNodes nodes,
             Function<Map<String, String>, LogConfig> settings,
             LongSupplier clock,
+            LongSupplier steadyClock,
             long slackBytes) {}
 
     private final Dependencies dependencies;
     private final RangeUploader uploader;
     private final PointWriter points;
-    private final long begunMs;
+
+    /** The start of this run or of its last round that made a restore point, on the steady clock. */
+    private long waitingSinceMs;
+
     private final Map<PartitionKey, PartitionCopy> copies;
     private final Map<PartitionKey, Rewrite> rewrites = new HashMap<>();
     private final Map<Map<String, String>, LogConfig> settings = new HashMap<>();
@@ -109,7 +115,7 @@ final class BackupRun {
         this.dependencies = dependencies;
         this.uploader = new RangeUploader(folder, dependencies.nodes());
         this.lastTimeMs = known.isEmpty() ? 0 : known.getLast().timeMs();
-        this.begunMs = dependencies.clock().getAsLong();
+        this.waitingSinceMs = dependencies.steadyClock().getAsLong();
         List<VerifyPass.Damage> skipped = new ArrayList<>();
         Catalog newest = folder.readNewest(
                         known,
@@ -156,7 +162,7 @@ final class BackupRun {
      */
     boolean acceptsPartial() {
         long waitedMs =
-                dependencies.clock().getAsLong() - Math.max(begunMs, catalog().lastPointMs());
+                dependencies.steadyClock().getAsLong() - waitingSinceMs;
         return catalog().isPartial() || waitedMs >= dependencies.rules().partitionWaitMs();
     }
 
@@ -168,6 +174,7 @@ final class BackupRun {
     Optional<String> round(ClusterCut cut) throws IOException {
         boolean acceptsPartial = acceptsPartial() || cut.isPartial();
         long timeMs = nextTimeMs();
+        long roundMs = dependencies.steadyClock().getAsLong();
         settings.clear();
         copies.keySet()
                 .removeIf(
@@ -195,6 +202,7 @@ final class BackupRun {
         }
         if (obstacles.isEmpty() || acceptsPartial) {
             writePoint(cut, obstacles, timeMs);
+            waitingSinceMs = roundMs;
             return Optional.empty();
         }
         Catalog last = catalog();

@@ -39,6 +39,8 @@ final class BackupRunTest {
     private final ModelLogs logs = new ModelLogs(random);
     private final FaultyStore store = new FaultyStore(random, name -> {});
     private final BackupFolder folder = folder(store);
+    private long wallMs = START_MS;
+    private long steadyMs;
 
     @BeforeEach
     void fillLogs() {
@@ -51,6 +53,10 @@ final class BackupRunTest {
     }
 
     private BackupRun run(BackupFolder ofLeaders) throws IOException {
+        return run(ofLeaders, Long.MAX_VALUE);
+    }
+
+    private BackupRun run(BackupFolder ofLeaders, long partitionWaitMs) throws IOException {
         BackupNodes nodes = (calls, timeoutMs) -> calls.entrySet().stream()
                 .collect(Collectors.toMap(
                         Map.Entry::getKey, call -> new ExtentCopier(ofLeaders, logs, random, () -> true, 1 << 20)
@@ -59,12 +65,26 @@ final class BackupRunTest {
                 folder,
                 folder.points(),
                 new BackupRun.Dependencies(
-                        ModelCluster.rules(Long.MAX_VALUE / 2, Long.MAX_VALUE),
+                        ModelCluster.rules(Long.MAX_VALUE / 2, partitionWaitMs),
                         nodes,
                         own -> LogConfig.DEFAULT,
-                        () -> START_MS,
+                        () -> wallMs,
+                        () -> steadyMs,
                         0),
                 1);
+    }
+
+    @Test
+    void aStepOfTheWallClockDoesNotChangeTheWaitForPartitions() throws IOException {
+        BackupRun run = run(folder, 60_000);
+        assertThat(run.round(logs.cut())).isEmpty();
+
+        wallMs = START_MS + 3_600_000;
+        assertThat(run.acceptsPartial()).isFalse();
+
+        wallMs = START_MS - 3_600_000;
+        steadyMs += 60_000;
+        assertThat(run.acceptsPartial()).isTrue();
     }
 
     @Test

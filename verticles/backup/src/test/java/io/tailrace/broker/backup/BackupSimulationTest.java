@@ -94,6 +94,7 @@ final class BackupSimulationTest {
                     this::ask,
                     own -> own.isEmpty() ? LogConfig.DEFAULT : COMPACTED,
                     () -> nowMs,
+                    () -> nowMs,
                     500);
             store.failAt(seed % 3 * 0.08);
             if (seed % 5 < 2) {

@@ -47,7 +47,7 @@ final class ModelCluster implements BackupDriver.Host {
         this.store = store;
         this.random = random;
         this.dependencies = new BackupRun.Dependencies(
-                rules(retentionMs, PARTITION_WAIT_MS), this::ask, this::logConfig, clock, 500);
+                rules(retentionMs, PARTITION_WAIT_MS), this::ask, this::logConfig, clock, clock, 500);
         restart();
     }
 
