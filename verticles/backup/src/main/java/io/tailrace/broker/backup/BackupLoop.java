@@ -88,7 +88,12 @@ final class BackupLoop implements BackupDriver.Host {
         this.state = state;
         this.publish = publish;
         var dependencies = new BackupRun.Dependencies(
-                rules, nodes, services::logConfig, System::currentTimeMillis, SteadyClock::nowMs, COMPACTED_SLACK_BYTES);
+                rules,
+                nodes,
+                services::logConfig,
+                System::currentTimeMillis,
+                SteadyClock::nowMs,
+                COMPACTED_SLACK_BYTES);
         this.driver = new BackupDriver(this, dependencies, checks, random, publish);
     }
 

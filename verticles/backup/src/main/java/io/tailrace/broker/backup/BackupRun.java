@@ -161,8 +161,7 @@ final class BackupRun {
      * long.
      */
     boolean acceptsPartial() {
-        long waitedMs =
-                dependencies.steadyClock().getAsLong() - waitingSinceMs;
+        long waitedMs = dependencies.steadyClock().getAsLong() - waitingSinceMs;
         return catalog().isPartial() || waitedMs >= dependencies.rules().partitionWaitMs();
     }
 
