@@ -180,6 +180,7 @@ public record CommandLine(
         }
         TypedCommand call =
                 new TypedCommand(parsed.verb(), parsed.words(), parsed.options(), withPassword(parsed), in, out, err);
+        Profiles.warnIfRedirected(call);
         return OptionalInt.of(parsed.verb().work().run(call));
     }
 

@@ -53,10 +53,43 @@ final class Profiles {
         if (call.verb().first().equals("profiles")) {
             return Optional.empty();
         }
-        return call.value("--profile")
-                .or(() -> Optional.ofNullable(call.environment().get("TAILRACE_PROFILE"))
-                        .filter(name -> !name.isBlank()))
-                .or(() -> current(folder(call.environment())));
+        return call.value("--profile").or(() -> unlessNamed(call));
+    }
+
+    /** Returns the profile of commands without {@code --profile}. */
+    private static Optional<String> unlessNamed(TypedCommand call) {
+        return variable(call, "TAILRACE_PROFILE").or(() -> current(folder(call.environment())));
+    }
+
+    private static Optional<String> variable(TypedCommand call, String name) {
+        return Optional.ofNullable(call.environment().get(name)).filter(value -> !value.isBlank());
+    }
+
+    /** Warns if {@code TAILRACE_SERVER} sends a command to another address than that of its profile. */
+    static void warnIfRedirected(TypedCommand call) {
+        boolean isExplicit = Stream.of("--profile", "--server", "--command-config").anyMatch(call::has)
+                || call.all("--property").stream().anyMatch(it -> it.startsWith(Server.SERVERS + "="));
+        if (!isExplicit && !List.of("profiles", "completion").contains(call.verb().first())) {
+            warnOfServerVariable(call);
+        }
+    }
+
+    private static void warnOfServerVariable(TypedCommand call) {
+        variable(call, "TAILRACE_SERVER").ifPresent(server -> unlessNamed(call).ifPresent(name -> {
+            Path file = folder(call.environment()).resolve(name + ENDING);
+            String own = Files.exists(file) ? PropertyFile.read(file).get(Server.SERVERS) : null;
+            if (own != null && !own.equals(server.strip())) {
+                call.err().println("warning: TAILRACE_SERVER sends commands to " + server + ", not to " + own
+                        + " of profile " + name + ", whose other settings still apply; unset it, or add -P " + name);
+            }
+        }));
+    }
+
+    private static void warnOfVariables(TypedCommand call) {
+        variable(call, "TAILRACE_PROFILE").ifPresent(name -> current(folder(call.environment()))
+                .filter(usual -> !usual.equals(name))
+                .ifPresent(usual -> call.err().println("warning: TAILRACE_PROFILE selects profile " + name + ", not " + usual + "; unset it")));
+        warnOfServerVariable(call);
     }
 
     static Map<String, String> read(TypedCommand call, String name) {
@@ -72,7 +105,8 @@ final class Profiles {
         if (call.has("--names")) {
             return CommandOutput.names(call, names(folder));
         }
-        Optional<String> current = current(folder);
+        warnOfVariables(call);
+        Optional<String> current = unlessNamed(call);
         Table table = new Table("PROFILE", "SERVER", "PROTOCOL", "IN USE");
         for (String name : names(folder)) {
             Map<String, String> properties = PropertyFile.read(file(folder, name));
@@ -122,6 +156,7 @@ final class Profiles {
             throw unknown(folder, call.word(0));
         }
         Files.writeString(folder.resolve(CURRENT), call.word(0));
+        warnOfVariables(call);
         return CommandOutput.say(call, "using profile " + call.word(0));
     }
 

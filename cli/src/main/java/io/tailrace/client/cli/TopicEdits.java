@@ -119,9 +119,7 @@ final class TopicEdits {
                         isThere ? null : result.replicationFactor(),
                         !isThere);
                 if (!call.has("--json")) {
-                    call.out()
-                            .println(
-                                    isThere
+                    CommandOutput.say(call, isThere
                                             ? "there is a topic " + result.name() + " already"
                                             : "created " + result.name() + ": "
                                                     + count(result.numPartitions(), "partition") + ", "

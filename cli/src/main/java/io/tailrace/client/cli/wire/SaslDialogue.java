@@ -59,7 +59,8 @@ final class SaslDialogue {
                 link.ask(new SaslHandshakeRequestData().setMechanism(mechanism), new SaslHandshakeResponseData());
         if (answer.errorCode() == Errors.ILLEGAL_SASL_STATE.code()) {
             throw new CommandException(
-                    "this broker does not use SASL on that port; leave out --login (or security.protocol)");
+                    "this broker does not use SASL on that port; remove the login, which comes from --login,"
+ + " security.protocol or the profile in use (see tailrace profiles)");
         }
         if (answer.errorCode() != 0) {
             throw new CommandException(
