@@ -7,7 +7,9 @@ import io.tailrace.client.cli.wire.Retry;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import org.apache.kafka.common.compress.Compression;
@@ -49,6 +51,7 @@ final class Appender {
      */
     private final Map<Integer, Integer> maxBatchRecords = new HashMap<>();
 
+    private boolean needsKeys;
     private int bytes;
     private int keylessPartition;
     private long written;
@@ -87,6 +90,46 @@ final class Appender {
         if (bytes >= BATCH_BYTES) {
             send();
         }
+    }
+
+    /** @param partition empty to choose by the key */
+    void add(SimpleRecord record, OptionalInt partition) {
+        if (partition.isPresent()) {
+            add(record, partition.getAsInt());
+        } else {
+            add(record);
+        }
+    }
+
+    /**
+     * Writes a record without a key on its own, after the buffered ones. Returns false if the topic is compacted and so
+     * rejects it. Unlike reading the topic's settings, this needs no further permission.
+     */
+    boolean tryWithoutKey(SimpleRecord record, OptionalInt partition) {
+        int sticky = keylessPartition;
+        send();
+        keylessPartition = sticky;
+        add(record, partition);
+        try {
+            send();
+        } catch (CommandException error) {
+            if (!needsKeys) {
+                throw error;
+            }
+            rejected = null;
+        }
+        // The next records follow this one in its partition.
+        keylessPartition = sticky;
+        return !needsKeys;
+    }
+
+    /** Adds the number of written records to an error, if there are any. */
+    CommandException withCount(CommandException error) {
+        return written == 0
+                ? error
+                : new CommandException(
+                        error.getMessage() + " (" + TopicEdits.count(written, "record") + (written == 1 ? " is" : " are") + " written)",
+                        error);
     }
 
     private static int size(SimpleRecord record) {
@@ -209,8 +252,16 @@ final class Appender {
                 }
             }
             default -> {
-                CommandException error =
-                        CommandException.refused("topic " + topic, answer.errorCode(), answer.errorMessage());
+                // The partition's message may only count the invalid records.
+                String first = answer.recordErrors().isEmpty()
+                        ? null
+                        : answer.recordErrors().getFirst().batchIndexErrorMessage();
+                String why = answer.errorMessage();
+                if (first != null && (why == null || !why.contains(first))) {
+                    why = why == null ? first : why + ": " + first;
+                }
+                needsKeys |= first != null && first.toLowerCase(Locale.ROOT).contains("compacted topic");
+                CommandException error = CommandException.refused("topic " + topic, answer.errorCode(), why);
                 if (error.isRetriable()) {
                     throw error;
                 }

@@ -41,6 +41,7 @@ final class JsonRecords {
     private final JsonParser parser;
     private final byte @Nullable [] key;
     private final Header[] headers;
+    private int line = 1;
 
     /**
      * @param key the key for records without one
@@ -59,7 +60,6 @@ final class JsonRecords {
      */
     @Nullable
     SimpleRecord next() throws IOException {
-        int line = 1;
         try {
             JsonToken token = parser.nextToken();
             while (token == JsonToken.END_ARRAY
@@ -85,6 +85,11 @@ final class JsonRecords {
         }
     }
 
+    /** Returns the line in which the last record began. */
+    int line() {
+        return line;
+    }
+
     private static String notAnObject(int line, String reason) {
         return "line " + line + " is not an object such as {\"key\":\"a\",\"value\":\"b\"}: " + reason;
     }
@@ -95,7 +100,7 @@ final class JsonRecords {
             // dropped silently.
             if (!FIELDS.contains(field)) {
                 throw new IllegalArgumentException("line " + line + " is not a record: \"" + field
-                        + "\" is not a record field (to write lines as they are, leave out --json)"
+                        + "\" is not a record field (to write lines as they are, leave out --json; --import reads any JSON)"
                         + DidYouMean.question(field, FIELDS));
             }
         }

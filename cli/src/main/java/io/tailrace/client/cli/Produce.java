@@ -20,6 +20,8 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
@@ -39,7 +41,15 @@ final class Produce {
     private final Header[] headers;
 
     private @Nullable Appender appender;
-    private long count;
+
+    /** The line of the last record that was read. */
+    private long lineNumber;
+
+    private boolean isBlank;
+    private long skipped;
+
+    /** Null until a record without a key was sent. */
+    private @Nullable Boolean acceptsKeyless;
 
     /** The number of lines without the key separator. */
     private long keyless;
@@ -60,12 +70,7 @@ final class Produce {
     }
 
     static List<Verb> verbs() {
-        return List.of(new Verb(
-                "produce",
-                "TOPIC [FILE]",
-                "Writes each line of a file or of standard input as a record. Ends when all are acknowledged. With --json, it"
-                        + " reads records as consume --json prints them, or an array of them.",
-                call -> new Produce(call).run(),
+        List<Option> options = List.of(
                 Option.of("-k --key", "KEY", "of all records"),
                 Option.of("-K --key-separator", "TEXT", "separates key and value in each line; \\t is a tab"),
                 Option.of("-H --header", "NAME=VALUE", "of all records"),
@@ -73,7 +78,14 @@ final class Produce {
                 Option.flag("--encode-key", "the same for keys, with the subject TOPIC-key"),
                 Option.of("--subject", "NAME", "encode values with this subject"),
                 Option.of("--message", "NAME", "encode values as this Protobuf message instead of the first"),
-                Option.of("-p --partition", "N", "write to this partition, regardless of the key")));
+                Option.of("-p --partition", "N", "write to this partition, regardless of the key"));
+        return List.of(new Verb(
+                "produce",
+                "TOPIC [FILE]",
+                "Writes each line of a file or of standard input as a record. Ends when all are acknowledged. With --json, it"
+                        + " reads records as consume --json prints them, or an array of them. With --import, it reads tables and any JSON.",
+                Stream.concat(options.stream(), Import.OPTIONS.stream()).toList(),
+                call -> new Produce(call).run()));
     }
 
     private int run() throws IOException {
@@ -81,42 +93,75 @@ final class Produce {
         String topic = call.word(0);
         try (InputStream in = new SendingInput(open());
                 Cluster cluster = Server.cluster(call)) {
+            if (Import.isRequested(call)) {
+                return new Import(call, List.of(headers)).run(in, cluster);
+            }
+            suggestImport();
             // Connect before reading input, so that the user does not type in vain. Parse the first JSON record before
             // creating a topic, so that invalid input creates none.
             boolean isThere = Topics.exists(cluster, topic);
-            Source read = call.has("--json") ? new JsonRecords(in, key, headers)::next : lines(in);
+            Source read = call.has("--json") ? json(in) : lines(in);
             boolean encodes = RecordEncoder.isRequested(call);
             Source source = encodes ? encoded(read) : read;
             SimpleRecord first = isThere || !(call.has("--json") || encodes) ? null : next(source);
-            Appender target = new Appender(cluster, isThere ? Topics.known(cluster, topic) : create(cluster, topic));
+            Appender target = new Appender(cluster, isThere ? Topics.known(cluster, topic) : create(call, cluster, topic));
             appender = target;
             try {
                 for (SimpleRecord record = first == null ? next(source) : first;
                         record != null;
                         record = next(source)) {
-                    if (partition.isPresent()) {
-                        target.add(record, partition.getAsInt());
-                    } else {
-                        target.add(record);
-                    }
+                    add(target, record, partition);
                 }
                 target.send();
             } catch (CommandException error) {
-                throw target.written() == 0
-                        ? error
-                        : new CommandException(
-                                error.getMessage() + " (" + TopicEdits.count(target.written(), "record")
-                                        + (target.written() == 1 ? " is" : " are") + " written)",
-                                error);
+                throw target.withCount(error);
             }
+        }
+        if (skipped > 0) {
+            call.err().println("skipped " + TopicEdits.count(skipped, "blank line") + ", because the topic is compacted");
         }
         if (keyless > 0) {
             call.err()
-                    .println(keyless + " of " + count + " lines have no '"
+                    .println(keyless + " of " + lineNumber + " lines have no '"
                             + call.value("--key-separator").orElse("")
                             + "': they are written without a key of their own");
         }
         return 0;
+    }
+
+    private void suggestImport() {
+        boolean isPlain = separator == null && !call.has("--json") && call.words().size() > 1;
+        if (isPlain && call.word(1).matches("(?i).*\\.(csv|tsv|json)")) {
+            call.err().println("each line of " + call.word(1) + " is written as it is; to read its columns or fields, add --import");
+        }
+    }
+
+    /** A compacted topic rejects a whole batch for one record without a key, so the first such record is sent alone. */
+    private void add(Appender target, SimpleRecord record, OptionalInt partition) {
+        if (record.key() != null || Boolean.TRUE.equals(acceptsKeyless)) {
+            target.add(record, partition);
+            return;
+        }
+        acceptsKeyless = acceptsKeyless == null && target.tryWithoutKey(record, partition);
+        if (acceptsKeyless) {
+            return;
+        }
+        if (!isBlank) {
+            target.send();
+            throw new CommandException("line " + lineNumber + " has no key, which a compacted topic needs"
+                    + (separator == null && !call.has("--json") ? "; give one with -K, -k or --key-column" : ""));
+        }
+        skipped++;
+        keyless -= separator == null ? 0 : 1;
+    }
+
+    private Source json(InputStream in) throws IOException {
+        JsonRecords records = new JsonRecords(in, key, headers);
+        return () -> {
+            SimpleRecord record = records.next();
+            lineNumber = records.line();
+            return record;
+        };
     }
 
     private interface Source {
@@ -188,7 +233,7 @@ final class Produce {
     }
 
     /** Asks the broker to auto-create the topic. */
-    private MetadataResponseTopic create(Cluster cluster, String name) {
+    static MetadataResponseTopic create(TypedCommand call, Cluster cluster, String name) {
         try {
             MetadataResponseTopic made = Retry.with(CREATION_MS, () -> {
                 MetadataResponseTopic topic =
@@ -207,7 +252,8 @@ final class Produce {
     }
 
     private SimpleRecord record(byte[] line) {
-        count++;
+        lineNumber++;
+        isBlank = IntStream.range(0, line.length).allMatch(i -> line[i] == ' ' || line[i] == '\t');
         long now = System.currentTimeMillis();
         int end = separator == null ? -1 : indexOf(line, separator);
         if (end < 0 && separator != null) {

@@ -145,11 +145,8 @@ final class Topics {
         }
     }
 
-    private static int config(TypedCommand call) {
-        String name = call.word(0);
-        try (Cluster cluster = Server.cluster(call)) {
-            known(cluster, name);
-            DescribeConfigsResult result = cluster.any(
+    static DescribeConfigsResult configs(Cluster cluster, String name) {
+        return cluster.any(
                             new DescribeConfigsRequestData()
                                     .setResources(List.of(new DescribeConfigsResource()
                                             .setResourceType(RESOURCE)
@@ -158,6 +155,13 @@ final class Topics {
                             new DescribeConfigsResponseData())
                     .results()
                     .get(0);
+    }
+
+    private static int config(TypedCommand call) {
+        String name = call.word(0);
+        try (Cluster cluster = Server.cluster(call)) {
+            known(cluster, name);
+            DescribeConfigsResult result = configs(cluster, name);
             CommandException.check("topic " + name, result.errorCode(), result.errorMessage());
             Table table = new Table("SETTING", "VALUE", "FROM");
             result.configs().stream()

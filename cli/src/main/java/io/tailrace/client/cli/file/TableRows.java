@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.cli.file;
+
+import io.tailrace.client.cli.file.CsvParser.Cells;
+import io.tailrace.client.cli.wire.CommandException;
+import java.io.IOException;
+import java.io.StringReader;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the separator and the header of a table, and checks its rows against the header. */
+final class TableRows implements Row.Source {
+
+    /** The first line with which Excel names the separator. */
+    static final Pattern DECLARED = Pattern.compile("(?i)\"?sep=([^\r\n])");
+
+    private static final Pattern NUMBER = Pattern.compile("[-+]?\\d[\\d.,:/TZ +-]*");
+    private static final String SEPARATORS = ",;\t|";
+    private static final int SAMPLE_ROWS = 100;
+
+    /** The first columns of a file that the console has saved. Further ones repeat fields of the value. */
+    private static final List<String> SAVED = List.of("partition", "offset", "timestamp", "key", "value", "headers");
+
+    private final CsvParser parser;
+    private final @Nullable Integer headerLine;
+    private final boolean hasHeader;
+    private final long firstLine;
+    private final Set<String> notes;
+
+    /** The first rows that are not empty, from the header on. */
+    private final List<Cells> sample;
+
+    private final List<String> names = new ArrayList<>();
+    private final BitSet used = new BitSet();
+    private @Nullable Cells header;
+    private boolean isSaved;
+
+    /**
+     * @param head the beginning of the text
+     * @param isCut whether more may follow the head
+     */
+    TableRows(FileRows.Chars in, String head, boolean isCut, @Nullable Integer headerLine, Set<String> notes)
+            throws IOException {
+        Matcher declared = DECLARED.matcher(head);
+        boolean isDeclared = declared.lookingAt();
+        this.headerLine = headerLine;
+        this.hasHeader = headerLine == null || headerLine != 0;
+        this.firstLine = Math.max(isDeclared ? 2 : 1, headerLine == null ? 0 : headerLine);
+        this.notes = notes;
+        String separators = isDeclared ? declared.group(1) : SEPARATORS;
+        char best = separators.charAt(0);
+        List<Cells> bestRows = sample(head, isCut, best);
+        for (int i = 1; i < separators.length(); i++) {
+            List<Cells> rows = sample(head, isCut, separators.charAt(i));
+            if (score(rows) > score(bestRows)) {
+                best = separators.charAt(i);
+                bestRows = rows;
+            }
+        }
+        this.sample = bestRows;
+        this.parser = new CsvParser(in, best);
+    }
+
+    private List<Cells> sample(String head, boolean isCut, char separator) throws IOException {
+        CsvParser trial = new CsvParser(new StringReader(head)::read, separator);
+        List<Cells> rows = new ArrayList<>();
+        try {
+            for (int i = 0; i < SAMPLE_ROWS; i++) {
+                Cells row = trial.next();
+                if (row != null && row.line() >= firstLine && !(isCut && row.isLast())) {
+                    rows.add(row);
+                }
+            }
+        } catch (CommandException unreadable) {
+            // If this is the right separator, reading the whole file reports the error.
+        }
+        return IntStream.range(0, rows.size())
+                .filter(i -> rows.get(i).extent() > 0)
+                .dropWhile(i -> headerLine == null && isTitle(rows.get(i), rows.subList(i + 1, rows.size())))
+                .mapToObj(rows::get)
+                .toList();
+    }
+
+    /** A title is narrower than the table. With several cells, it must also be a comment or stand above an empty row. */
+    private static boolean isTitle(Cells row, List<Cells> below) {
+        String first = Objects.requireNonNullElse(row.cells().getFirst(), "");
+        if (row.extent() == 1) {
+            return !first.equalsIgnoreCase("value") && below.stream().anyMatch(it -> it.extent() > 1);
+        }
+        return below.stream()
+                .filter(it -> it.extent() > 0)
+                .limit(1)
+                .anyMatch(next ->
+                        row.extent() < next.extent() && (below.getFirst().extent() == 0 || first.startsWith("#")));
+    }
+
+    /** The best separator gives the most rows with the width of the header, and then the widest header. */
+    private static long score(List<Cells> rows) {
+        int width = rows.isEmpty() ? 0 : rows.getFirst().cells().size();
+        long fitting = rows.stream()
+                .filter(it -> it.cells().size() >= width && it.extent() <= width)
+                .count();
+        return width < 2 ? 0 : fitting * 1000 + Math.min(rows.getFirst().extent(), 999);
+    }
+
+    @Override
+    public @Nullable Row next() throws IOException {
+        for (Cells row = parser.next(); row != null; row = parser.next()) {
+            if (row.extent() == 0 || row.line() < firstLine) {
+                continue;
+            }
+            if (!sample.isEmpty() && row.line() < sample.getFirst().line()) {
+                notes.add("Line " + row.line() + " is skipped as a title.");
+            } else if (header != null) {
+                return check(row, header);
+            } else {
+                header = row;
+                readHeader(row);
+                if (!hasHeader) {
+                    return check(row, row);
+                }
+            }
+        }
+        return null;
+    }
+
+    private void readHeader(Cells row) {
+        List<String> given = row.cells().stream()
+                .map(it -> it == null || !hasHeader ? "" : it.strip())
+                .toList();
+        isSaved = given.size() >= SAVED.size()
+                && IntStream.range(0, SAVED.size()).allMatch(i -> given.get(i).equalsIgnoreCase(SAVED.get(i)));
+        Set<String> seen = new HashSet<>();
+        for (int i = 0; i < (isSaved ? SAVED.size() : given.size()); i++) {
+            int column = i;
+            String name = given.get(i).isEmpty() ? "column " + (i + 1) : given.get(i);
+            if (headerLine == null && NUMBER.matcher(name).matches()) {
+                throw Row.invalid(
+                        row.line(),
+                        "does not look like a header, as it has \"" + name + "\"; set the header line to " + row.line()
+                                + " if it is one, or to 0 if there is none");
+            }
+            // Spreadsheets also save columns that are formatted but empty.
+            if (!hasHeader || !given.get(i).isEmpty() || sample.stream().anyMatch(it -> it.hasText(column))) {
+                // Only a first column, such as an index, commonly has no name. Other gaps suggest a title or merged cells.
+                if (headerLine == null && given.get(i).isEmpty() && !names.isEmpty()) {
+                    throw Row.invalid(row.line(), "has no name for column " + (i + 1) + "; name it, or set the header line");
+                }
+                if (!seen.add(name)) {
+                    throw new CommandException("two columns are named \"" + name + "\"; rename one");
+                }
+                names.add(name);
+                used.set(i);
+            }
+        }
+    }
+
+    private Row check(Cells row, Cells first) {
+        int count = row.cells().size();
+        if (row.extent() > first.cells().size() || count < Math.min(2, used.length())) {
+            throw Row.invalid(
+                    row.line(),
+                    "has " + count + (count == 1 ? " cell" : " cells") + ", but line " + first.line() + " has "
+                            + first.cells().size() + "; check its separators and quotes, or set the header line");
+        }
+        List<@Nullable String> cells = new ArrayList<>();
+        boolean repeatsHeader = hasHeader && used.length() > 1 && count >= used.length();
+        for (int i = 0; i < count; i++) {
+            if (used.get(i)) {
+                cells.add(row.cells().get(i));
+                repeatsHeader &= Objects.equals(row.cells().get(i), first.cells().get(i));
+            } else if (!isSaved && row.hasText(i)) {
+                throw Row.invalid(row.line(), "has text in column " + (i + 1) + ", which has no name");
+            }
+        }
+        if (repeatsHeader) {
+            throw Row.invalid(row.line(), "repeats the header; remove it");
+        }
+        return new Row(row.line(), names, cells, null);
+    }
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.command;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.BrokerFixture;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code tailrace produce} with files: tables, and lines for compacted topics. */
+final class ImportIT {
+
+    @TempDir
+    static Path dir;
+
+    private static BrokerFixture node;
+
+    @BeforeAll
+    static void start() {
+        node = BrokerFixture.start(dir.resolve("data"));
+    }
+
+    @AfterAll
+    static void stop() {
+        node.close();
+    }
+
+    private static TypedLine run(String input, String... words) {
+        return TypedLine.run(node.address(), input.getBytes(UTF_8), words);
+    }
+
+    private static List<String> stored(String topic, String format) {
+        return run("", "consume", topic, "--end", "-f", format + "\\n").lines();
+    }
+
+    @Test
+    void importsTheChosenColumnsAfterAPreview() throws Exception {
+        node.topic("people", 1, "retention.ms", "-1");
+        String file = Files.writeString(dir.resolve("people.csv"), "Staff\nId;Name;Born\n7;Ann;2001-09-09T01:46:40Z\n")
+                .toString();
+
+        TypedLine preview = run("", "produce", "people", file, "--key-column", "id", "--dry-run");
+        assertThat(preview.lines()).last().asString().matches("3 +7 +\\{\"Id\":\"7\",\"Name\":\"Ann\".*");
+        assertThat(preview.complaints()).contains("Line 1 is skipped", "1 record would be written");
+        assertThat(stored("people", "%s")).isEmpty();
+
+        TypedLine done =
+                run("", "produce", "people", file, "--key-column", "id", "--value-column", "name", "--time-column", "born");
+        assertThat(done.lines()).as(done.complaints()).singleElement().asString().startsWith("wrote 1 record to people");
+        assertThat(stored("people", "%k %s %T")).containsExactly("7 Ann 1000000000000");
+    }
+
+    @Test
+    void aRejectedFileWritesNothing() {
+        node.topic("whole", 1, "cleanup.policy", "compact", "max.message.bytes", "1000");
+        String good = "key,value\n" + "a,b\n".repeat(30_000);
+        for (String bad : List.of("a,b,c", ",no key", "a," + "x".repeat(1_000))) {
+            TypedLine line = run(good + bad, "produce", "whole", "--import");
+            assertThat(line.code()).isOne();
+            assertThat(line.complaints()).contains("line 30002 ", "(nothing is written)");
+        }
+        assertThat(stored("whole", "%s")).isEmpty();
+
+        assertThat(run("key,value\na,b,c", "produce", "unborn", "--import").code()).isOne();
+        assertThat(run("", "topics", "--names").lines()).doesNotContain("unborn");
+        assertThat(run("key,value\na,b", "produce", "unborn", "--import").code()).isZero();
+        assertThat(stored("unborn", "%k %s")).containsExactly("a b");
+    }
+
+    @Test
+    void withoutTheFlagATableIsStillLines() throws Exception {
+        node.topic("raw", 3);
+        Path file = Files.writeString(dir.resolve("raw.csv"), "key,value\n\na,b\n");
+        assertThat(run("", "produce", "raw", file.toString()).complaints()).contains("add --import");
+        assertThat(stored("raw", "%s")).containsExactly("key,value", "", "a,b");
+        assertThat(stored("raw", "%p").stream().distinct()).hasSize(1);
+    }
+
+    @Test
+    void aCompactedTopicSkipsBlankLinesAndNamesALineWithoutAKey() {
+        node.topic("prices", 1, "cleanup.policy", "compact");
+        TypedLine blank = run("a:1\n\nb:2\n \n", "produce", "prices", "-K", ":");
+        assertThat(blank.code()).as(blank.complaints()).isZero();
+        assertThat(blank.complaints()).contains("skipped 2 blank lines").hasLineCount(1);
+
+        TypedLine keyless = run("c:3\n\nd\ne:5\n", "produce", "prices", "-K", ":");
+        assertThat(keyless.code()).isOne();
+        assertThat(keyless.complaints()).contains("line 3 has no key, which a compacted topic needs (1 record is written)");
+        assertThat(run("\n{\"value\":\"x\"}", "produce", "prices", "--json").complaints()).contains("line 2 has no key");
+        assertThat(stored("prices", "%k %s")).containsExactly("a 1", "b 2", "c 3");
+    }
+}
