@@ -120,6 +120,7 @@ public final class Gatekeeper {
         return new VisitorAccess(
                 vertx,
                 authorizer,
+                http.trustedProxies(),
                 passwords(listener),
                 secret.isEmpty() ? randomSecret() : secret.getBytes(StandardCharsets.UTF_8),
                 Optional.ofNullable(config.get().tls().get(listener.name())).map(TlsConfig::names),

@@ -2,6 +2,7 @@
 package io.tailrace.broker.access;
 
 import io.tailrace.broker.audit.AuditLog;
+import io.tailrace.broker.config.TrustedProxies;
 import io.tailrace.broker.request.Authorizer;
 import io.tailrace.gateway.access.Access;
 import io.tailrace.gateway.access.AccessEvent;
@@ -9,6 +10,7 @@ import io.tailrace.gateway.access.LoginService;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.internal.VertxInternal;
 import java.util.List;
 import java.util.Optional;
@@ -35,6 +37,7 @@ import org.slf4j.LoggerFactory;
 record VisitorAccess(
         Vertx vertx,
         Authorizer authorizer,
+        TrustedProxies proxies,
         Optional<Passwords> passwords,
         byte[] secret,
         Optional<SslPrincipalMapper> names,
@@ -54,6 +57,11 @@ record VisitorAccess(
     @Override
     public boolean allowsOnAny(KafkaPrincipal principal, String host, AclOperation operation, ResourceType type) {
         return authorizer.allowsOnAny(principal, host, operation, type);
+    }
+
+    @Override
+    public String clientAddress(HttpServerRequest request) {
+        return proxies.client(Access.super.clientAddress(request), request.headers().getAll("x-forwarded-for"));
     }
 
     @Override

@@ -24,6 +24,7 @@ public record HttpConfig(
         String host,
         int port,
         List<String> allowedOrigins,
+        TrustedProxies trustedProxies,
         int handshakesPerSecond,
         int handshakeBurst,
         boolean encrypts,
@@ -75,6 +76,12 @@ public record HttpConfig(
             "",
             "a list of origins such as https://example.org, or *",
             "Other origins that may use HTTP and WebSocket (CORS). The node's own pages are always allowed.");
+    static final Key<List<String>> TRUSTED_PROXIES = Key.list(
+            "http.trusted.proxies",
+            "",
+            "a list of IP addresses or ranges such as 10.0.0.0/8",
+            "Proxies whose X-Forwarded-For header gives the client's address, for the console, the audit and access rules."
+                    + " Each must set or append to that header. Kafka clients over WebSocket keep the proxy's address.");
     static final Key<String> SECURITY_PROTOCOL = Key.choice(
             "http.security.protocol",
             "auto",
@@ -123,6 +130,7 @@ public record HttpConfig(
                             HOST,
                             PORT,
                             ALLOWED_ORIGINS,
+                            TRUSTED_PROXIES,
                             SECURITY_PROTOCOL,
                             AUTHENTICATION,
                             HANDSHAKES_PER_SECOND,
@@ -142,6 +150,7 @@ public record HttpConfig(
                 settings.get(HOST),
                 settings.get(PORT),
                 settings.get(ALLOWED_ORIGINS),
+                trustedProxies(settings),
                 settings.get(HANDSHAKES_PER_SECOND),
                 settings.get(HANDSHAKE_BURST),
                 encrypts,
@@ -153,6 +162,15 @@ public record HttpConfig(
                 settings.get(ADVERTISED).flatMap(text -> advertised(settings, text, encrypts, asksForPassword)),
                 settings.get(DEVELOPMENT_TOPIC),
                 RegistryConfig.from(settings));
+    }
+
+    private static TrustedProxies trustedProxies(Settings settings) {
+        try {
+            return new TrustedProxies(settings.get(TRUSTED_PROXIES));
+        } catch (IllegalArgumentException bad) {
+            settings.problem(TRUSTED_PROXIES.name() + ": " + bad.getMessage());
+            return new TrustedProxies(List.of());
+        }
     }
 
     private static boolean encrypts(Settings settings, List<ListenerAddress> listeners) {

@@ -6,7 +6,7 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.kafka.KafkaApis;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.log.RecordTimes;
-import io.tailrace.gateway.presence.Audience;
+import io.tailrace.gateway.stream.EndUsers;
 import io.vertx.core.Future;
 import io.vertx.core.WorkerExecutor;
 import io.vertx.core.json.JsonObject;
@@ -41,7 +41,7 @@ public final class AdminRoutes {
             NodeHistory nodeHistory,
             Visitor node,
             WorkerExecutor workers,
-            Audience audience) {}
+            EndUsers users) {}
 
     public AdminRoutes(Dependencies deps) {
         KafkaApis apis = deps.apis();
@@ -64,11 +64,14 @@ public final class AdminRoutes {
         AccessRules rules = new AccessRules(apis);
         ScramUsers users = new ScramUsers(apis, deps.workers());
         ClientQuotas quotas = new ClientQuotas(apis);
+        ConnectionPages connections = new ConnectionPages(deps.users());
         sampler = new LagSampler(deps.node(), apis, stats, offsets, shares, lag, deps.lagHistory());
 
         add("GET", "cluster", cluster::cluster);
         add("GET", "traffic", cluster::traffic);
-        add("GET", "pages", new AudiencePage(deps.audience(), deps.metadata())::describe);
+        add("GET", "pages", new AudiencePage(deps.users(), deps.metadata())::describe);
+        add("GET", "connections", connections::list);
+        add("POST", "connections/disconnect", connections::disconnect);
         add("GET", "backup", new BackupPage(deps.nodeId(), apis)::status);
         add("GET", "tiering", new TieringPage(deps.nodeId(), deps.metadata(), apis)::status);
         add("GET", "visitor", UserPermissions::visitor);

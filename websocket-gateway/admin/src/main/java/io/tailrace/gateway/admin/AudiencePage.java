@@ -4,7 +4,7 @@ package io.tailrace.gateway.admin;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
-import io.tailrace.gateway.presence.Audience;
+import io.tailrace.gateway.stream.EndUsers;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -18,12 +18,12 @@ import java.util.TreeMap;
  * {@code GET /v1/admin/pages}: reports the web pages that are connected to any node, their subscriptions, and the
  * rejected tokens.
  */
-record AudiencePage(Audience audience, MetadataView metadata) {
+record AudiencePage(EndUsers users, MetadataView metadata) {
 
     private static final int MAX_REJECTIONS = 20;
 
     Future<JsonObject> describe(AdminCall call) {
-        Map<Integer, Future<JsonObject>> asked = audience.reports();
+        Map<Integer, Future<JsonObject>> asked = users.audience().reports();
         return Future.join(List.copyOf(asked.values())).transform(any -> {
             List<JsonObject> reports = asked.values().stream()
                     .filter(Future::succeeded)
@@ -65,7 +65,7 @@ record AudiencePage(Audience audience, MetadataView metadata) {
         subscriptions.forEach((name, count) -> {
             TopicImage topic = metadata.image().topics().get(name);
             if (topic != null && visitor.sees(name)) {
-                rows.add(audience.present(topic.id())
+                rows.add(users.audience().present(topic.id())
                         .map(present -> JsonObject.of("topic", name, "subscriptions", count, "present", present)));
             }
         });

@@ -54,7 +54,7 @@ final class UserPermissions {
         return allowed;
     }
 
-    private static boolean has(Visitor visitor, AclOperation operation, ResourceType type, String name) {
+    static boolean has(Visitor visitor, AclOperation operation, ResourceType type, String name) {
         return visitor.access().allows(visitor.principal(), visitor.host(), operation, type, name);
     }
 

@@ -4,6 +4,7 @@ package io.tailrace.gateway.presence;
 import io.tailrace.cluster.bus.Addresses;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.eventbus.DeliveryOptions;
@@ -19,22 +20,24 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Counts the browsers and other HTTP subscribers of this node, and collects the counts of all nodes for the console.
+ * Tracks the browsers and other HTTP subscribers of this node, and collects those of all nodes for the console.
  * Thread-safe.
  */
 public final class Audience {
 
     private static final int MAX_REJECTIONS = 20;
-    private static final int MAX_REASON_CHARS = 200;
+    private static final int MAX_TEXT_CHARS = 200;
     private static final long TIMEOUT_MS = 2_000;
 
     private final Vertx vertx;
     private final int nodeId;
     private final MetadataView metadata;
     private final LongAdder connections = new LongAdder();
+    private final Connections open;
     private final Map<String, Integer> subscriptions = new ConcurrentHashMap<>();
     private final Deque<JsonObject> rejections = new ArrayDeque<>();
     private long rejectedTokens;
@@ -43,24 +46,54 @@ public final class Audience {
         this.vertx = vertx;
         this.nodeId = nodeId;
         this.metadata = metadata;
+        this.open = new Connections(nodeId);
         ((VertxInternal) vertx).createEventLoopContext().runOnContext(here -> vertx.eventBus()
-                .consumer(Addresses.audience(nodeId), message -> message.reply(report())));
+                .consumer(Addresses.audience(nodeId), this::onRequest));
     }
 
-    /** Adjusts the number of open WebSockets and event streams; {@code change} is negative when some have closed. */
-    public void connections(int change) {
-        connections.add(change);
+    private void onRequest(Message<Object> request) {
+        if (request.body() instanceof JsonObject query) {
+            open.answer(query).onSuccess(request::reply).onFailure(why -> request.fail(0, why.toString()));
+        } else {
+            request.reply(report());
+        }
+    }
+
+    /** Registers a WebSocket or an event stream. It must be called on the connection's event loop. */
+    public void opened(Context loop, Connection connection) {
+        connections.increment();
+        open.add(loop, connection);
+    }
+
+    /** Reverses {@link #opened}, on the same event loop. */
+    public void closed(Context loop, Connection connection) {
+        connections.decrement();
+        open.remove(loop, connection);
     }
 
     public void subscriptions(String topic, int change) {
         subscriptions.merge(topic, change, (before, added) -> before + added == 0 ? null : before + added);
     }
 
-    public synchronized void tokenRejected(String host, String reason) {
+    /**
+     * Records a rejection, with the user that the token names. The token itself is not kept.
+     *
+     * @param isVerified whether the token's signature is right, so that the name can be believed
+     */
+    public void tokenRejected(String host, String reason, String token, boolean isVerified) {
+        add(JsonObject.of("at", System.currentTimeMillis(), "node", nodeId, "host", host)
+                .put("reason", shortened(reason))
+                .put("user", shortened(ClaimedUser.of(token)))
+                .put("verified", isVerified));
+    }
+
+    private static String shortened(String text) {
+        return text.length() <= MAX_TEXT_CHARS ? text : text.substring(0, MAX_TEXT_CHARS - 1) + "…";
+    }
+
+    private synchronized void add(JsonObject rejection) {
         rejectedTokens++;
-        String text = reason.substring(0, Math.min(reason.length(), MAX_REASON_CHARS));
-        rejections.addFirst(
-                JsonObject.of("at", System.currentTimeMillis(), "node", nodeId, "host", host, "reason", text));
+        rejections.addFirst(rejection);
         if (rejections.size() > MAX_REJECTIONS) {
             rejections.removeLast();
         }
@@ -86,17 +119,33 @@ public final class Audience {
         Map<Integer, Future<JsonObject>> reports = new TreeMap<>(Map.of(nodeId, Future.succeededFuture(report())));
         for (BrokerImage node : metadata.image().brokers().values()) {
             if (node.id() != nodeId && !node.fenced()) {
-                reports.put(
-                        node.id(),
-                        vertx.eventBus()
-                                .<JsonObject>request(
-                                        Addresses.audience(node.id()),
-                                        true,
-                                        new DeliveryOptions().setSendTimeout(TIMEOUT_MS))
-                                .map(Message::body));
+                reports.put(node.id(), request(node.id(), true));
             }
         }
         return reports;
+    }
+
+    /**
+     * Sends a query of {@link Connections} to each node. That includes fenced nodes, which can still have connections.
+     * A node's future fails if it does not respond, or is of an earlier release.
+     */
+    public Map<Integer, Future<JsonObject>> query(JsonObject query) {
+        Map<Integer, Future<JsonObject>> responses = new TreeMap<>();
+        Stream.concat(Stream.of(nodeId), metadata.image().brokers().keySet().stream())
+                .distinct()
+                .forEach(node -> responses.put(
+                        node,
+                        request(node, query)
+                                .compose(it -> Connections.isResponse(it)
+                                        ? Future.succeededFuture(it)
+                                        : Future.failedFuture("node " + node + " is of an earlier release"))));
+        return responses;
+    }
+
+    private Future<JsonObject> request(int node, Object body) {
+        return vertx.eventBus()
+                .<JsonObject>request(Addresses.audience(node), body, new DeliveryOptions().setSendTimeout(TIMEOUT_MS))
+                .map(Message::body);
     }
 
     /** Returns the number of members in the presence lists of a topic, on all nodes. */
