@@ -2,8 +2,10 @@
 // Records in files, and back.
 
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { csvHead, csvRecord, jsonLine, recordsOf } from '../../../console/src/main/web/console/files.js';
+import { csvHead, csvRecord, jsonLine } from '../../../console/src/main/web/console/files.js';
+import { checkRecord, RecordReader } from '../../../console/src/main/web/console/reader.js';
 
 const RECORDS = [
   ['=1+2', '+44 1'], ['-5', '@x'], ['\'=x', '\'\'=x'], ['', null], [null, ''], [new Uint8Array([255, 0]), 'a "b", c;\r\nd\té😀'], [' x ', '"'], ['k', '12345678901234567890'],
@@ -11,7 +13,7 @@ const RECORDS = [
 
 async function read(name, ...parts) {
   const records = [];
-  for await (const record of recordsOf(Object.assign(new Blob(parts), { name }))) records.push(record);
+  for await (const { key, value, headers } of new RecordReader(Object.assign(new Blob(parts), { name }))) records.push({ key, value, headers });
   return records;
 }
 
@@ -26,48 +28,49 @@ test('no cell of a saved CSV begins with what a spreadsheet computes', async () 
   assert.doesNotMatch(file, /(^|,)"?[=+@-]/m);
 });
 
-test('files of other programs are read as they save them', async () => {
-  const rows = [{ value: '{"id":"1","name":"Mira; K"}' }];
-  assert.deepEqual(await read('a.csv', '\ufeffid;name\r\n1;"Mira; K"\r\n'), rows);
-  const wide = new Uint8Array(Buffer.from('\ufeffid\tname\r\n1\tMira; K\r\n', 'utf16le'));
-  assert.deepEqual(await read('a.csv', wide), rows);
-  assert.deepEqual(await read('a.json', '[\n  {"a": 1},\n  {"a": 2}\n]'), [{ value: '{"a":1}' }, { value: '{"a":2}' }]);
-  assert.deepEqual(await read('a.json', '{\n  "a": 1\n}\n'), [{ value: '{"a":1}' }]);
-  assert.deepEqual(await read('a.ndjson', '{"id": 12345678901234567890}\n\n'), [{ value: '{"id": 12345678901234567890}' }]);
-  assert.deepEqual(await read('a.log', 'one\r\ntwo'), [{ value: 'one' }, { value: 'two' }]);
-});
-
-test('what cannot be read is named with its place', async () => {
-  await assert.rejects(read('a.jsonl', '{"a":1}\n{"a":\n'), /line 2 is no JSON/);
-  await assert.rejects(read('a.csv', 'value\n"open'), /quote/);
-  await assert.rejects(read('a.csv', 'value\na,b\n'), /row 2 has 2 cells/);
-  await assert.rejects(read('a.csv', new Uint8Array([118, 10, 233, 10])), /save it as UTF-8/);
-});
-
-test('a field named "value" does not drop the fields beside it', async () => {
-  assert.deepEqual(await read('a.csv', 'sensor,time,value,unit\na,1,21.5,C\n'), [{ value: '{"sensor":"a","time":"1","value":"21.5","unit":"C"}' }]);
-  const line = '{"timestamp":"2026-01-01","value":21.5}';
-  assert.deepEqual(await read('a.jsonl', line), [{ value: line }]);
-  assert.deepEqual(await read('a.csv', 'key,value\na,b\n'), [{ key: 'a', value: 'b', headers: [] }]);
-});
-
-test('numbers keep all digits', async () => {
-  assert.deepEqual(await read('a.json', '[{"id":1234567890123456789, "t": "a, ]\\" "}, 1.10, []]'), [{ value: '{"id":1234567890123456789,"t":"a, ]\\" "}' }, { value: '1.10' }, { value: '[]' }]);
-  assert.deepEqual(await read('a.jsonl', '{"key":1234567890123456789,"value":{"json":{"id":1234567890123456789}}}'), [{ key: '1234567890123456789', value: '{"id":1234567890123456789}', headers: [] }]);
-});
-
-test('the output of consume --json keeps keys and headers', async () => {
-  const line = '{"partition":0,"offset":3,"time":"2026-01-01T00:00:00Z","key":"a","value":{"base64":"/w=="},"headers":{"h":"x"}}';
-  assert.deepEqual(await read('a.jsonl', line), [{ key: 'a', value: new Uint8Array([255]), headers: [['h', 'x']] }]);
-});
-
-test('CR ends a line, and empty rows are no records', async () => {
-  assert.deepEqual(await read('a.csv', 'a,b\r1,"x\ry"\r,\r'), [{ value: '{"a":"1","b":"x\\ry"}' }]);
-  assert.deepEqual(await read('a.jsonl', '1\r2\r'), [{ value: '1' }, { value: '2' }]);
-});
-
-test('columns of one name are rejected, except those that this page adds', async () => {
-  await assert.rejects(read('a.csv', 'a,b,a\n1,2,3\n'), /two columns are named "a"/);
+test('columns that the console adds to a saved file are not written', async () => {
   const fields = [['value', () => 'a field']];
   assert.deepEqual(await read('a.csv', csvHead(fields), csvRecord(RECORDS[0], fields)), [{ key: '=1+2', value: '+44 1', headers: [] }]);
+});
+
+/** The reader of `tailrace produce --import` passes the same cases. */
+const CASES = JSON.parse(readFileSync(new URL('../../../../cli/src/test/resources/io/tailrace/client/cli/file/cases.json', import.meta.url), 'utf8'));
+
+/** Returns a file whose stream has parts of this size. */
+function fileOf({ file: name, text, encoding = 'utf-8' }, size) {
+  const bytes = encoding === 'utf-16be' ? Buffer.from(text, 'utf16le').swap16() : Buffer.from(text, encoding);
+  const parts = Array.from({ length: Math.ceil(bytes.length / size) }, (_, i) => bytes.subarray(i * size, (i + 1) * size));
+  return Object.assign(new Blob([bytes]), { name, stream: () => globalThis.ReadableStream.from(parts) });
+}
+
+async function outcome(one, size) {
+  const reader = new RecordReader(fileOf(one, size), one.options);
+  const shown = (it) => (it instanceof Uint8Array ? { base64: Buffer.from(it).toString('base64') } : it);
+  const records = [];
+  for await (const record of reader) {
+    checkRecord(record, one.settings ?? {}, Date.now(), reader.notes);
+    const { key, value, headers, timestamp } = record;
+    records.push({ ...(key !== null && { key: shown(key) }), value: shown(value), ...(headers.length > 0 && { headers }), ...(timestamp !== null && { timestamp }) });
+  }
+  return { records, notes: [...reader.notes] };
+}
+
+for (const one of CASES) {
+  test(`import: ${one.case}`, async () => {
+    for (const size of [1, 4096]) {
+      if (one.error) await assert.rejects(outcome(one, size), ({ message }) => message.includes(one.error));
+      else {
+        const { records, notes } = await outcome(one, size);
+        assert.deepEqual(records, one.records);
+        if (one.notes) assert.deepEqual(notes, one.notes);
+      }
+    }
+  });
+}
+
+test('a file is read beyond the part from which its layout is detected', async () => {
+  const rows = `key;value\n${'k;some text\n'.repeat(10_000)}`;
+  assert.equal((await read('a.csv', rows)).length, 10_000);
+  await assert.rejects(read('a.csv', rows, 'k;a;b'), /line 10002 has 3 cells/);
+  assert.equal((await read('a.csv', `key;value\nk;"${'x'.repeat(100_000)}"`))[0].value.length, 100_000);
 });

@@ -2,9 +2,12 @@
 // The pages that are connected to the gateway: their subscriptions, presence and rejected tokens.
 
 import { api, name } from './api.js';
+import { connections } from './connections.js';
 import { badge, empty, scrolls, tile } from './controls.js';
 import { h, put, refresh } from './dom.js';
 import { count, plural, time } from './format.js';
+import { may } from './permissions.js';
+import { visible } from './values.js';
 
 const EVERY_MS = 3_000;
 
@@ -14,7 +17,7 @@ export async function audience(page) {
   const tiles = h('div', { class: 'tiles' });
   const topics = h('section', { class: 'card flush' });
   const rejections = h('div');
-  put(page.main, h('div', { class: 'toolbar' }, h('h1', null, 'Pages')), gaps, tiles, topics, rejections);
+  put(page.main, h('div', { class: 'toolbar' }, h('h1', null, 'Pages')), gaps, tiles, topics, may('describe') && connections(page), rejections);
 
   page.every(EVERY_MS, async () => {
     const found = await api('pages', { signal: page.signal });
@@ -30,7 +33,7 @@ export async function audience(page) {
       ? table('Subscribed topics', [['Topic'], ['Subscriptions', 'number'], ['Present', 'number']], found.topics.map((one) => [topicLink(one.topic), count(one.subscriptions), count(one.present)]))
       : empty('No page is subscribed', h('p', { class: 'muted' }, 'Pages appear that read a topic with client.js, a WebSocket or server-sent events.')));
     refresh(rejections, found.rejections?.length > 0 && h('section', { class: 'card flush' },
-      table('Last rejected tokens', [['Time'], ['Address', 'minor'], ['Node', 'number minor'], ['Reason']], found.rejections.map((one) => [time(one.at), one.host, one.node, one.reason]))));
+      table('Last rejected tokens', [['Time'], ['User', 'clip'], ['Address', 'minor'], ['Node', 'number minor'], ['Reason']], found.rejections.map((one) => [time(one.at), claimed(one), one.host, one.node, one.reason]))));
   });
 }
 
@@ -48,6 +51,11 @@ export function audienceOf(page, topic) {
 
 function unreached({ unreached: nodes }) {
   return nodes.length > 0 && h('p', { class: 'why' }, badge('partial', 'warn'), ` The pages of ${plural(nodes.length, 'node')} ${nodes.join(', ')} are missing: no answer, or an earlier release.`);
+}
+
+/** Anyone can write a name into a token whose signature is wrong. The mark comes first, so that a long name cannot hide it. */
+function claimed({ user, verified }) {
+  return user ? [!verified && [badge('unverified', 'warn'), ' '], visible(user)] : '–';
 }
 
 function topicLink(topic) {

@@ -22,11 +22,17 @@ const COLUMNS = {
   partition: { title: 'Partition', kind: 'number muted', cell: (record) => record.partition },
   offset: { title: 'Offset', kind: 'number', cell: (record) => count(record.offset) },
   time: { title: 'Time', kind: 'time', cell: (record) => time(record.timestamp) },
+  sender: { title: 'Sender', kind: 'record-field', cell: (record) => (senderOf(record) === undefined ? h('span', { class: 'nothing' }, '–') : preview(senderOf(record))) },
   key: { title: 'Key', kind: 'record-key', cell: (record, shown) => line(record, 'key', shown) },
   value: { title: 'Value', kind: 'value', cell: (record, shown) => line(record, 'value', shown) },
   headers: { title: 'Headers', kind: 'record-field', cell: (record) => visible(record.headers.map(([name]) => name).join(', ')) },
   size: { title: 'Size', kind: 'number muted', cell: (record) => size(sizeOf(record)) },
 };
+
+/** Returns the user whose token wrote the record, or undefined. */
+export function senderOf(record) {
+  return record.headers.findLast(([name]) => name === 'tailrace.sender')?.[1] ?? undefined;
+}
 
 function line(record, part, shown) {
   return preview(partOf(record, part, shown[part]), shown[part], shown.schema, cutSize(record, part, shown[part]));
@@ -56,9 +62,12 @@ function fieldCell(record, path, shown) {
   return text === undefined ? h('span', { class: 'nothing' }, '–') : h('span', { dir: 'auto' }, visible(text));
 }
 
-/** @returns [{ id, title, kind, cell }] */
-export function columnsOf(shown) {
-  return shown.columns.map((id) => {
+/**
+ * @param hasSenders whether a record with a sender was seen; most topics have none, and do without that column
+ * @returns [{ id, title, kind, cell }]
+ */
+export function columnsOf(shown, hasSenders) {
+  return shown.columns.filter((id) => hasSenders || id !== 'sender').map((id) => {
     if (COLUMNS[id]) return { id, ...COLUMNS[id] };
     const path = id.slice(JSON_FIELD.length);
     return { id, title: path, kind: 'record-field', cell: (record) => fieldCell(record, path, shown) };

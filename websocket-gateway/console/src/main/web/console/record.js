@@ -3,7 +3,7 @@
 
 import { name, nodeUrl } from './api.js';
 import { bytesOf, hex } from './bytes.js';
-import { isDecodedWhole, sizeOf } from './columns.js';
+import { isDecodedWhole, senderOf, sizeOf } from './columns.js';
 import { badge, button, copy, icon, menu, toast } from './controls.js';
 import { h, put } from './dom.js';
 import { jsonLine } from './files.js';
@@ -93,6 +93,7 @@ function details(record, { topic, shown, again }) {
         h('dt', null, 'Partition'), h('dd', null, record.partition),
         h('dt', null, 'Offset'), h('dd', null, count(record.offset)),
         h('dt', null, 'Time'), h('dd', null, time(record.timestamp)),
+        senderOf(record) !== undefined && [h('dt', null, 'Sender'), h('dd', null, preview(senderOf(record)))],
         h('dt', null, 'Key'), h('dd', null, preview(partOf(record, 'key', shown.key), shown.key, shown.schema)),
         schemaLine(topic, record, 'key', 'Key schema'),
         schemaLine(topic, record, 'value', 'Value schema'),

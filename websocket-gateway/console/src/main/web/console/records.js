@@ -3,7 +3,7 @@
 
 import { addressOf } from './address.js';
 import { gateway, name, search as find } from './api.js';
-import { chooseColumns, columnsOf, fit, isDecodedWhole } from './columns.js';
+import { chooseColumns, columnsOf, fit, isDecodedWhole, senderOf } from './columns.js';
 import { badge, button, choice, empty, icon, menu } from './controls.js';
 import { h, put, refresh } from './dom.js';
 import { divide, parse, suggestion, unsupported } from './filter.js';
@@ -86,6 +86,7 @@ export function records(page, place, topic, known, load) {
   let fitted = 0;
   /** Rows that came since the columns were drawn. */
   let measured = 0;
+  let hasSenders = false;
 
   put(place, h('section', { class: 'card flush' },
     h('div', { class: 'toolbar inner' },
@@ -202,7 +203,7 @@ export function records(page, place, topic, known, load) {
 
   /** All rows anew, as after a choice of columns. */
   function draw() {
-    const columns = columnsOf(shownOf(topic));
+    const columns = columnsOf(shownOf(topic), hasSenders);
     former = false;
     put(head, h('tr', null, h('th', { class: 'opens' }, h('span', { class: 'unseen' }, 'Open')), columns.map(({ id, title, kind }) => h('th', { class: `${kind} is-${id.split('.')[0]}`, scope: 'col' }, title))));
     put(rows);
@@ -216,9 +217,13 @@ export function records(page, place, topic, known, load) {
 
   function show(list) {
     if (former) draw();
+    if (!hasSenders && list.some((record) => senderOf(record) !== undefined)) {
+      hasSenders = true;
+      draw();
+    }
     const live = state.from === 'live';
     const shown = shownOf(topic);
-    const view = { topic, shown, columns: columnsOf(shown), signal: page.signal, again: mayWrite() && write, completed: (record) => { check(record); look(); } };
+    const view = { topic, shown, columns: columnsOf(shown, hasSenders), signal: page.signal, again: mayWrite() && write, completed: (record) => { check(record); look(); } };
     const made = list.map((record) => recordRow(record, view));
     list.forEach(check);
     found.push(...list);

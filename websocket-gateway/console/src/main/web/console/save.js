@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Saves search results to a file, and writes files to a topic.
+// Saves search results to a file.
 
-import { gateway } from './api.js';
 import { fieldsOf, fieldText } from './columns.js';
 import { toast } from './controls.js';
-import { ask, field } from './dialogs.js';
+import { ask } from './dialogs.js';
 import { h, put } from './dom.js';
-import { csvHead, csvRecord, jsonLine, recordsOf } from './files.js';
+import { csvHead, csvRecord, jsonLine } from './files.js';
 import { count, plural, size } from './format.js';
 import { Search } from './search.js';
-import { preview } from './values.js';
-
-const AT_ONCE = 500;
-const BYTES_AT_ONCE = 8 * 1024 * 1024;
 
 /** From this size on, records are written to disk as they arrive, if the browser supports it. */
 const LARGE_BYTES = 32 * 1024 * 1024;
@@ -80,54 +75,5 @@ export async function save(topic, wanted, kind, shown, bytes) {
   asked.dialog.addEventListener('close', () => {
     search.close();
     if (!isOver) file.abort();
-  });
-}
-
-/** A file that {@link save} wrote, or another: each line or row is a record. */
-export function load(topic, wrote) {
-  const input = h('input', { type: 'file', accept: '.jsonl,.ndjson,.json,.csv,.tsv,.txt,.log', name: 'file', required: true });
-  const progress = h('p', { class: 'muted', role: 'status' });
-  const first = h('div', { class: 'first' });
-  input.addEventListener('change', async () => {
-    put(first);
-    try {
-      for await (const record of recordsOf(input.files[0])) {
-        put(first, h('p', { class: 'muted' }, 'The first record'), h('p', { class: 'clip' }, record.key === undefined || record.key === null ? 'no key' : preview(record.key), ': ', preview(record.value)));
-        break;
-      }
-    } catch (wrong) {
-      put(first, h('p', { class: 'problem' }, wrong.message));
-    }
-  });
-  ask({
-    title: `Write a file to ${topic}`,
-    text: 'JSON lines or CSV as this page saves them, or the output of consume --json; of other files, each line or row becomes a value.',
-    fields: [field('File', input), first, progress],
-    action: 'Write',
-    submit: async () => {
-      let written = 0;
-      let batch = [];
-      let bytes = 0;
-      const flush = async () => {
-        await Promise.all(batch);
-        written += batch.length;
-        batch = [];
-        bytes = 0;
-        put(progress, `${count(written)} written`);
-      };
-      try {
-        for await (const { key, value, headers } of recordsOf(input.files[0])) {
-          batch.push(gateway().publish(topic, value, { key: key ?? undefined, headers }));
-          bytes += value?.length ?? 0;
-          if (batch.length === AT_ONCE || bytes > BYTES_AT_ONCE) await flush();
-        }
-        await flush();
-      } catch (wrong) {
-        await Promise.allSettled(batch);
-        throw new Error(`${wrong.message}. Written before: ${count(written)} or a few more.`);
-      }
-      toast(`Wrote ${count(written)} ${plural(written, 'record')}`);
-      wrote();
-    },
   });
 }

@@ -36,7 +36,7 @@ export function apply() {
 matchMedia('(prefers-color-scheme: dark)').addEventListener('change', apply);
 
 /** How records of a topic are shown; its columns are parts of a record, or fields of its JSON as `json.customer.name`. */
-const SHOWN = { key: 'auto', value: 'auto', schema: '', columns: ['partition', 'offset', 'time', 'key', 'value', 'size'] };
+const SHOWN = { key: 'auto', value: 'auto', schema: '', columns: ['partition', 'offset', 'time', 'sender', 'key', 'value', 'size'] };
 const TOPICS = `${KEY}.topics`;
 const MOST_TOPICS = 200;
 

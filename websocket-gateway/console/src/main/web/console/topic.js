@@ -7,11 +7,11 @@ import { badge, button, empty, menu, scrolls, toast } from './controls.js';
 import { ask, destroy, field } from './dialogs.js';
 import { h, put, refresh } from './dom.js';
 import { count, plural, short, size } from './format.js';
+import { importFile } from './import.js';
 import { movePartitions, progressOf } from './moves.js';
 import { may, mayCreateTopics, mayOn } from './permissions.js';
 import { produce } from './produce.js';
 import { records } from './records.js';
-import { load as loadFile } from './save.js';
 import { keeps } from './topics.js';
 
 const TABS = [['records', 'Records'], ['consumers', 'Consumers'], ['partitions', 'Partitions'], ['configuration', 'Configuration']];
@@ -37,7 +37,7 @@ export async function topic(page, id, tab = 'records') {
   let wrote = () => {};
 
   const acts = [
-    mayOn(known, 'write') && ['Write a file', () => loadFile(id, () => wrote())],
+    mayOn(known, 'write') && ['Write a file', () => importFile(id, known, () => wrote())],
     mayOn(known, 'alter') && ['Add partitions', addPartitions],
     may('alter') && ['Move partitions', () => movePartitions(known, load)],
     mayCreateTopics() && mayOn(known, 'describe-configs') && ['Copy the topic', () => (location.hash = `#/topics?copy=${name(id)}`)],

@@ -9,12 +9,15 @@ import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.gateway.Socket;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -120,6 +123,51 @@ final class ConsoleAudienceIT {
         browser.until("that they have gone", () -> browser.shows("No page is subscribed"));
     }
 
+    /** Returns a token from node 1 or 2. They have no login, and accept each other's tokens. */
+    private static String token(String name) throws Exception {
+        String wish = "{'name':'" + name + "','grants':[{'topic':'chat','keys':['team','inbox/*']}]}";
+        HttpRequest request = HttpRequest.newBuilder(URI.create(web(1) + "v1/tokens"))
+                .header("content-type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofString(wish.replace('\'', '"')))
+                .build();
+        return new JsonObject(HTTP.send(request, HttpResponse.BodyHandlers.ofString()).body()).getString("token");
+    }
+
+    @Test
+    void findsAndDisconnectsAUserOnAllNodes() throws Exception {
+        String token = token("mira");
+        String hello = "{'type':'hello','token':'" + token + "'}";
+        try (Socket near = page(1, hello, "{'type':'sub','id':1,'topic':'chat'}");
+                Socket far = page(2, hello, "{'type':'watch','id':1,'topic':'chat','key':'team'}");
+                Socket other = page(2, "{'type':'hello'}");
+                Socket forged = page(3, hello)) {
+            near.next("subbed");
+            far.next("welcome");
+            other.next("welcome");
+            forged.next("err");
+
+            browser.open("about:blank");
+            browser.open(web(1) + "#/pages");
+            browser.until("all", () -> browser.shows("anonymous nothing") && browser.shows("unverified mira"));
+            browser.find("input[aria-label='Find a user']").sendKeys("Mira");
+            browser.until(
+                    "the user",
+                    () -> browser.shows("2 connections.")
+                            && browser.shows("mira chat inbox/* team 127.0.0.1 1 WebSocket")
+                            && browser.shows("mira chat team presence 127.0.0.1 2 WebSocket"));
+            assertThat(browser.barriers()).isEmpty();
+            browser.picture("connections");
+            browser.find("button[aria-label='Disconnect mira']").click();
+            browser.picture("disconnect");
+            browser.find("dialog button[type=submit]").click();
+            browser.until("the result", () -> browser.shows("Closed 2 connections"));
+            near.next("drain");
+            far.next("drain");
+            browser.until("that she has gone", () -> browser.shows("No user with \"Mira\" in the name is connected."));
+            assertThat(other.closed()).isNotDone();
+        }
+    }
+
     @Test
     void namesTheNodesThatAnswerBehindALoadBalancer() throws Exception {
         HttpServer balancer = balancer();
@@ -190,6 +238,10 @@ final class ConsoleAudienceIT {
             // The reason is the follower, or the CPU on a busy machine.
             browser.until("the line", () -> browser.shows("at its limit Node 1 slows producers down: "));
             browser.picture("overload");
+
+            browser.open(web(1) + "#/pages");
+            browser.until("the gap", () -> browser.shows("partial No answer, or an earlier release: nodes 2, 3."));
+            browser.picture("connections-partial");
         } finally {
             producer.close(Duration.ZERO);
         }

@@ -201,6 +201,7 @@ final class ConsoleRecordsIT {
             browser.named("button", "More").click();
             browser.named("button", "Write a file").click();
             browser.find("dialog input[type=file]").sendKeys(file.toString());
+            browser.until("the check", () -> browser.shows("3 records will be written"));
             browser.find("dialog button[type=submit]").click();
             browser.until("its records", () -> browser.shows("Wrote 3 records"));
             assertThat(said(read(partition, 3))).isEqualTo(said(read(new TopicPartition("saved", 0), 3)));

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+// @ts-check
+// Finds the separator and the header of a table, and checks its rows against the header.
+
+import { CsvParser } from './csv.js';
+
+/** @import { Cells } from './csv.js' */
+
+const SEPARATORS = [',', ';', '\t', '|'];
+const SAMPLE_ROWS = 100;
+
+/** The first columns of a file that the console has saved. Further ones repeat fields of the value. */
+const SAVED = ['partition', 'offset', 'timestamp', 'key', 'value', 'headers'];
+
+/**
+ * @param {AsyncIterable<string>} parts the whole text
+ * @param {string} head its beginning
+ * @param {boolean} isCut whether more may follow the head
+ * @param {number | undefined} headerLine
+ * @param {Set<string>} notes
+ * @returns {AsyncGenerator<import('./rows.js').Row>}
+ */
+export async function* tableRows(parts, head, isCut, headerLine, notes) {
+  const declared = /^"?sep=([^\r\n])/i.exec(head)?.[1];
+  const firstLine = Math.max(declared ? 2 : 1, headerLine ?? 0);
+  const { separator, rows } = (declared ? [declared] : SEPARATORS)
+    .map((it) => {
+      const all = sample(head, isCut, it).filter((row) => row.line >= firstLine);
+      const from = all.findIndex((row, i) => extent(row) > 0 && (headerLine !== undefined || !isTitle(row, all.slice(i + 1))));
+      return { separator: it, rows: from < 0 ? [] : all.slice(from).filter((row) => extent(row) > 0) };
+    })
+    .reduce((best, it) => (score(it.rows) > score(best.rows) ? it : best));
+  const parser = new CsvParser(separator);
+  /** @type {ReturnType<typeof columnsOf> | undefined} */
+  let toRow;
+  /** @param {Iterable<Cells>} found */
+  function* convert(found) {
+    for (const row of found) {
+      if (extent(row) === 0 || row.line < firstLine) continue;
+      if (row.line < rows[0]?.line) notes.add(`Line ${row.line} is skipped as a title.`);
+      else if (toRow) yield toRow(row);
+      else {
+        toRow = columnsOf(row, rows, headerLine);
+        if (headerLine === 0) yield toRow(row);
+      }
+    }
+  }
+  for await (const part of parts) yield* convert(parser.read(part));
+  yield* convert([parser.end()]);
+}
+
+/** Returns the first rows, up to any that this separator cannot read. @param {string} head @param {boolean} isCut @param {string} separator */
+function sample(head, isCut, separator) {
+  const parser = new CsvParser(separator);
+  const rows = [];
+  try {
+    for (const row of parser.read(head)) if (rows.push(row) === SAMPLE_ROWS) return rows;
+    if (!isCut) rows.push(parser.end());
+  } catch {
+    // If this is the right separator, reading the whole file reports the error.
+  }
+  return rows;
+}
+
+/** Returns the number of cells up to the last one with text. @param {Cells} row */
+function extent(row) {
+  return row.cells.findLastIndex(Boolean) + 1;
+}
+
+/** A title is narrower than the table. With several cells, it must also be a comment or stand above an empty row. @param {Cells} row @param {Cells[]} below */
+function isTitle(row, below) {
+  const first = row.cells[0] ?? '';
+  if (extent(row) === 1) return first.toLowerCase() !== 'value' && below.some((it) => extent(it) > 1);
+  const next = below.find((it) => extent(it) > 0);
+  return next !== undefined && extent(row) < extent(next) && (next !== below[0] || first.startsWith('#'));
+}
+
+/** The best separator gives the most rows with the width of the header, and then the widest header. @param {Cells[]} rows */
+function score(rows) {
+  const width = rows[0]?.cells.length ?? 0;
+  return width < 2 ? 0 : rows.filter((it) => it.cells.length >= width && extent(it) <= width).length * 1000 + Math.min(extent(rows[0]), 999);
+}
+
+/**
+ * Checks the header, and returns a function that checks a row and names its cells.
+ *
+ * @param {Cells} header
+ * @param {Cells[]} rows the first rows of the table
+ * @param {number | undefined} headerLine
+ */
+function columnsOf(header, rows, headerLine) {
+  const given = header.cells.map((it) => (headerLine === 0 ? null : it?.trim() || null));
+  const number = given.find((it) => it && /^[-+]?\d[\d.,:/TZ +-]*$/.test(it));
+  if (number && headerLine === undefined) throw new Error(`line ${header.line} does not look like a header, as it has "${number}"; set the header line to ${header.line} if it is one, or to 0 if there is none`);
+  const isSaved = SAVED.every((name, i) => given[i]?.toLowerCase() === name);
+  // Spreadsheets also save columns that are formatted but empty.
+  const used = given.map((_, i) => i).filter((i) => (isSaved ? i < SAVED.length : headerLine === 0 || given[i] || rows.some((it) => it.cells[i])));
+  // Only a first column, such as an index, commonly has no name. Other gaps suggest a title or merged cells.
+  const gap = used.slice(1).find((i) => !given[i]);
+  if (gap !== undefined && headerLine === undefined) throw new Error(`line ${header.line} has no name for column ${gap + 1}; name it, or set the header line`);
+  const names = used.map((i) => given[i] ?? `column ${i + 1}`);
+  const seen = new Set();
+  const repeated = names.find((name) => seen.has(name) || !seen.add(name));
+  if (repeated !== undefined) throw new Error(`two columns are named "${repeated}"; rename one`);
+  const known = new Set(used);
+  const width = (used.at(-1) ?? -1) + 1;
+  /** @param {Cells} row */
+  return ({ line, cells }) => {
+    if (extent({ line, cells }) > given.length || cells.length < Math.min(2, width)) {
+      throw new Error(`line ${line} has ${cells.length} ${cells.length === 1 ? 'cell' : 'cells'}, but line ${header.line} has ${given.length}; check its separators and quotes, or set the header line`);
+    }
+    const stray = isSaved ? -1 : cells.findIndex((it, i) => it && !known.has(i));
+    if (stray >= 0) throw new Error(`line ${line} has text in column ${stray + 1}, which has no name`);
+    if (headerLine !== 0 && width > 1 && used.every((i) => cells[i] === header.cells[i])) throw new Error(`line ${line} repeats the header; remove it`);
+    return { line, names, cells: used.filter((i) => i < cells.length).map((i) => cells[i]), text: null };
+  };
+}
