@@ -228,6 +228,8 @@ export interface PublishOptions {
   /** By name, or as a list of pairs, in which a name can come twice. */
   headers?: { [name: string]: Bytes | ArrayBuffer | ArrayBufferView } | [name: string, value: Bytes | ArrayBuffer | ArrayBufferView][];
   partition?: number;
+  /** Milliseconds since 1970; the default is the time of writing. Clients with a token of the cluster cannot set it. */
+  timestamp?: number;
   /**
    * Called with the reason when the write is delayed, as when the partition has no leader. The client retries; `publish` settles when the
    * record is written or rejected.

@@ -53,7 +53,7 @@ const OPTIONS = {
   connect: ['WebSocket', 'token', 'name'],
   subscribe: ['from', 'partitions', 'group', 'filter', 'mode', 'everyMs', 'window', 'presence', 'decode', 'signal', 'onGap', 'onEvent'],
   share: ['group', 'window', 'signal', 'onEvent'],
-  publish: ['key', 'headers', 'partition', 'encode', 'onWait'],
+  publish: ['key', 'headers', 'partition', 'encode', 'timestamp', 'onWait'],
   presence: ['key', 'data', 'signal', 'onEvent', 'onSignal'],
 };
 
@@ -366,7 +366,7 @@ class Tailrace {
    *
    * @param {string} topic
    * @param {unknown} value
-   * @param {{ key?: any, headers?: any, partition?: number, encode?: boolean | { key?: boolean | string, value?: boolean | string, message?: string }, onWait?: (why: { partition: number, text: string }) => void }} options
+   * @param {{ key?: any, headers?: any, partition?: number, timestamp?: number, encode?: boolean | { key?: boolean | string, value?: boolean | string, message?: string }, onWait?: (why: { partition: number, text: string }) => void }} options
    * @returns {Promise<{ partition: number, offset?: number }>}
    */
   publish(topic, value, options = {}) {
@@ -383,6 +383,7 @@ class Tailrace {
       // A list of pairs can have one name twice.
       if (headers) frame.headers = (Array.isArray(headers) ? headers : Object.entries(headers)).map(([name, it]) => [name, bytes(it)]);
       if (partition !== undefined) frame.partition = partition;
+      if (options.timestamp !== undefined) frame.timestamp = options.timestamp;
       this.#pubs.set(seq, { resolve, reject, onWait, topic, text: JSON.stringify(frame) });
       this.#unsent.push(seq);
       if (this.#open) this.#write();

@@ -202,10 +202,10 @@ export class EventSocket {
 
   // ---- writing
 
-  #publish({ seq, topic, partition, key, value, headers, encode }) {
+  #publish({ seq, topic, partition, key, value, headers, encode, timestamp }) {
     if (!this.#lines.has(topic)) this.#lines.set(topic, { waiting: [], sent: [], isBusy: false });
     const line = this.#lines.get(topic);
-    line.waiting.push({ seq, record: { partition, key, value, headers, encode } });
+    line.waiting.push({ seq, record: { partition, key, value, headers, encode, timestamp } });
     if (!line.isBusy) this.#write(topic, line);
   }
 

@@ -85,7 +85,7 @@ public final class GatewayVerticle extends VerticleBase {
                 deps.telling().nodes(),
                 deps.node(),
                 pool,
-                deps.users().audience()));
+                deps.users()));
         vertx.setPeriodic(SAMPLE_MS, turn -> admin.sampler().tick());
         Listener.Rules rules = new Listener.Rules(
                 config.nodeId(),

@@ -2,6 +2,8 @@
 package io.tailrace.gateway.access;
 
 import io.vertx.core.Future;
+import io.vertx.core.http.HttpServerRequest;
+import java.util.Objects;
 import java.util.Optional;
 import javax.net.ssl.SSLSession;
 import org.apache.kafka.common.acl.AclOperation;
@@ -30,6 +32,11 @@ public interface Access {
     /** Returns the principal of a connection's client certificate, or {@code User:ANONYMOUS} if there is none. */
     default KafkaPrincipal holder(SSLSession session) {
         return KafkaPrincipal.ANONYMOUS;
+    }
+
+    /** Returns the client's IP address. Behind a trusted proxy, that is the address which the proxy reports. */
+    default String clientAddress(HttpServerRequest request) {
+        return Objects.requireNonNullElse(request.remoteAddress().hostAddress(), "");
     }
 
     /** Whether clients must authenticate. */

@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.KeyScope;
 import io.tailrace.gateway.session.NewRecord;
-import io.vertx.core.net.SocketAddress;
+import io.vertx.core.http.HttpServerRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -40,9 +40,8 @@ public record Visitor(
         this(principal, host, access, Optional.empty(), FOREVER);
     }
 
-    public static Visitor of(KafkaPrincipal principal, SocketAddress remote, Access access) {
-        String host = remote.hostAddress();
-        return new Visitor(principal, host == null ? "" : host, access);
+    public static Visitor of(KafkaPrincipal principal, HttpServerRequest request, Access access) {
+        return new Visitor(principal, access.clientAddress(request), access);
     }
 
     /** Returns the identity of a client that has presented this verified token. */
@@ -93,6 +92,10 @@ public record Visitor(
             access.audit(AccessEvent.refusal(this, AclOperation.WRITE.name(), ResourceType.TOPIC.name(), topic));
             return "the broker sets the header " + SENDER_HEADER + "; remove it";
         }
+        if (token.isPresent() && record.timestampMs() != NewRecord.NOW) {
+            access.audit(AccessEvent.refusal(this, AclOperation.WRITE.name(), ResourceType.TOPIC.name(), topic));
+            return "the broker sets the timestamp of records that are written with a token; remove it";
+        }
         return refusalToWrite(record.key(), topic);
     }
 
@@ -104,7 +107,7 @@ public record Visitor(
         }
         List<NewRecord.Header> headers = new ArrayList<>(record.headers());
         headers.add(new NewRecord.Header(SENDER_HEADER, sender.getBytes(UTF_8)));
-        return new NewRecord(record.partition(), record.key(), record.value(), headers, record.encode());
+        return new NewRecord(record.partition(), record.key(), record.value(), headers, record.encode(), record.timestampMs());
     }
 
     /** Returns the application's end user that the client's token names, or an empty string. */

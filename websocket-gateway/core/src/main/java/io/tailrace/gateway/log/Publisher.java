@@ -208,7 +208,8 @@ public final class Publisher {
         return records.stream().map(record -> simple(record, nowMs)).toArray(SimpleRecord[]::new);
     }
 
-    private static SimpleRecord simple(NewRecord record, long timestampMs) {
+    private static SimpleRecord simple(NewRecord record, long nowMs) {
+        long timestampMs = record.timestampMs() == NewRecord.NOW ? nowMs : record.timestampMs();
         Header[] headers = record.headers().stream()
                 .map(header -> new RecordHeader(header.name(), header.value()))
                 .toArray(Header[]::new);

@@ -95,7 +95,7 @@ public final class HttpAuthenticator {
     public Visitor nobody(HttpServerRequest request) {
         SSLSession session = request.connection().sslSession();
         Visitor visitor = Visitor.of(
-                session == null ? KafkaPrincipal.ANONYMOUS : access.holder(session), request.remoteAddress(), access);
+                session == null ? KafkaPrincipal.ANONYMOUS : access.holder(session), request, access);
         Visitor known = last;
         if (known != null && known.equals(visitor)) {
             return known;
@@ -130,12 +130,12 @@ public final class HttpAuthenticator {
         }
         Trusted known = trusted.get(header);
         if (known != null && known.untilNs() - System.nanoTime() > 0) {
-            return Future.succeededFuture(Visitor.of(known.principal(), request.remoteAddress(), access));
+            return Future.succeededFuture(Visitor.of(known.principal(), request, access));
         }
         return check(header)
                 .onSuccess(principal -> access.audit(AccessEvent.login(principal, host, "Basic")))
                 .onFailure(why -> access.audit(AccessEvent.noLogin(host, "Basic", String.valueOf(why.getMessage()))))
-                .map(principal -> Visitor.of(principal, request.remoteAddress(), access));
+                .map(principal -> Visitor.of(principal, request, access));
     }
 
     /**
@@ -198,7 +198,7 @@ public final class HttpAuthenticator {
         } else {
             return Future.failedFuture(new NotReadyException());
         }
-        return bearer.onFailure(why -> users.audience().tokenRejected(host, String.valueOf(why.getMessage())));
+        return bearer.onFailure(why -> users.audience().tokenRejected(host, String.valueOf(why.getMessage()), token, find(token).isPresent()));
     }
 
     private Future<Token> verify(String text) {

@@ -129,7 +129,7 @@ public record LoginResource(Access access, LoginService service) {
                                         + "; have the log-in service name fewer groups in it");
                         return token;
                     }
-                    access.audit(AccessEvent.login(bearer.principal(), host(request), "OpenID Connect"));
+                    access.audit(AccessEvent.login(bearer.principal(), access.clientAddress(request), "OpenID Connect"));
                     ctx.response().addCookie(cookie(SESSION, token, callback));
                     redirect(ctx, CONSOLE);
                     return token;
@@ -169,7 +169,7 @@ public record LoginResource(Access access, LoginService service) {
                 "authentication failed: listener=HTTP remote={} reason={}",
                 ctx.request().remoteAddress(),
                 reason);
-        access.audit(AccessEvent.noLogin(host(ctx.request()), "OpenID Connect", reason));
+        access.audit(AccessEvent.noLogin(access.clientAddress(ctx.request()), "OpenID Connect", reason));
         Answers.text(ctx.response(), 401, "You are not logged in: " + reason + ".\nOpen the console to try again.");
     }
 
@@ -177,9 +177,5 @@ public record LoginResource(Access access, LoginService service) {
         LOG.warn("the log-in service cannot be used: {}", why.toString());
         Answers.text(
                 ctx.response(), 503, "The log-in service does not answer; the log of this node says more. Try again.");
-    }
-
-    private static String host(HttpServerRequest request) {
-        return Optional.ofNullable(request.remoteAddress().hostAddress()).orElse("");
     }
 }

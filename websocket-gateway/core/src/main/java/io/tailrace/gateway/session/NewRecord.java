@@ -10,17 +10,19 @@ import org.jspecify.annotations.Nullable;
  * @param partition -1 to choose one by the key, or any one if there is no key
  * @param value null for a tombstone
  * @param encode null if key and value are stored unchanged
+ * @param timestampMs {@link #NOW} for the time at which it is written
  */
 // The arrays are only passed from a frame to a batch, so equals and hashCode are never used.
 @SuppressWarnings("ArrayRecordComponent")
 public record NewRecord(
-        int partition, byte @Nullable [] key, byte @Nullable [] value, List<Header> headers, @Nullable Encode encode) {
+        int partition, byte @Nullable [] key, byte @Nullable [] value, List<Header> headers, @Nullable Encode encode, long timestampMs) {
 
     public static final int ANY_PARTITION = -1;
+    public static final long NOW = -1;
 
     /** Creates a record whose key and value are stored unchanged, without encoding by a schema. */
     public NewRecord(int partition, byte @Nullable [] key, byte @Nullable [] value, List<Header> headers) {
-        this(partition, key, value, headers, null);
+        this(partition, key, value, headers, null, NOW);
     }
 
     /**

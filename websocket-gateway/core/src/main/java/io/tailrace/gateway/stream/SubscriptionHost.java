@@ -5,6 +5,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.log.LogReads;
 import io.tailrace.gateway.log.TailMember;
+import io.tailrace.gateway.presence.Connection;
 import io.tailrace.gateway.search.Older;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
@@ -96,6 +97,10 @@ public final class SubscriptionHost implements TailMember {
     public void follow() {
         partitions = topic.partitions().size();
         loop.growth().add(topic.id(), this);
+    }
+
+    public Connection.Subscription describe(String kind) {
+        return new Connection.Subscription(topic.name(), kind, view.filter());
     }
 
     void grow(int count) {

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientFrames {
 
-    private static final Set<String> RECORD = Set.of("partition", "key", "value", "headers", "encode");
+    private static final Set<String> RECORD = Set.of("partition", "key", "value", "headers", "encode", "timestamp");
 
     /**
      * The format of a session id. The client chooses the id at random, and the minimum length makes it impossible to
@@ -113,7 +113,7 @@ public final class ClientFrames {
             case "unsub" -> new ClientFrame.Unsubscribe(fields.number("id"));
             case "pub" ->
                 publish((ExactJson.concerns(fields.object()) ? JsonFields.exact(text) : fields)
-                        .only(Set.of("type", "seq", "topic", "partition", "key", "value", "headers", "encode")));
+                        .only(Set.of("type", "seq", "topic", "partition", "key", "value", "headers", "encode", "timestamp")));
             case "commit" -> commit(fields);
             case "release" -> new ClientFrame.Release(fields.number("id"), partitions(fields));
             case "ping" -> new ClientFrame.Ping();

@@ -46,7 +46,8 @@ final class NewRecords {
                 bytes("key", fields.any("key")),
                 bytes("value", fields.any("value")),
                 List.copyOf(headers),
-                encode(fields));
+                encode(fields),
+ fields.number("timestamp", NewRecord.NOW));
     }
 
     private static NewRecord.@Nullable Encode encode(JsonFields fields) {

@@ -8,6 +8,7 @@ import io.tailrace.gateway.loop.ExpiryTimer;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.Pulsed;
 import io.tailrace.gateway.loop.SubscriptionStart;
+import io.tailrace.gateway.presence.Connection;
 import io.tailrace.gateway.presence.Member;
 import io.tailrace.gateway.search.Older;
 import io.tailrace.gateway.session.Chunk;
@@ -33,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * partitions. Browsers return it as {@code Last-Event-ID} and continue there. If a connection breaks within a chunk,
  * the client gets that chunk again.
  */
-final class EventStream implements Outlet, Pulsed {
+final class EventStream implements Outlet, Pulsed, Connection {
 
     private static final int WRITE_QUEUE_BYTES = 256 * 1024;
 
@@ -69,6 +71,7 @@ final class EventStream implements Outlet, Pulsed {
     private final TopicImage topic;
     private final View view;
     private final Uuid topicId;
+    private final long openedAtMs = System.currentTimeMillis();
 
     /** The reader's entry in presence lists; empty if it is not listed. */
     private final Optional<Member> member;
@@ -137,12 +140,22 @@ final class EventStream implements Outlet, Pulsed {
                 .setChunked(true);
         shared.pingTimer().add(this);
         shared.loop().metrics().streams(1);
-        shared.loop().users().audience().connections(1);
+        shared.loop().users().audience().opened(shared.context(), this);
         member.ifPresent(shared.presence()::enter);
         if (whole) {
             host.follow();
         }
         SubscriptionStart.open(shared, topic, partitions, view, from, host);
+    }
+
+    @Override
+    public Visitor visitor() {
+        return visitor;
+    }
+
+    @Override
+    public Description describe() {
+        return new Description("sse", openedAtMs, Stream.of(host.describe("records")));
     }
 
     private void onDrained() {
@@ -162,7 +175,7 @@ final class EventStream implements Outlet, Pulsed {
         shared.pingTimer().remove(this);
         ExpiryTimer.cancel(expiryTimer, shared);
         shared.loop().metrics().streams(-1);
-        shared.loop().users().audience().connections(-1);
+        shared.loop().users().audience().closed(shared.context(), this);
         member.ifPresent(it -> shared.presence().leave(it.id(), false));
         host.close();
     }

@@ -8,9 +8,11 @@ import io.tailrace.gateway.frames.SocketWriter;
 import io.tailrace.gateway.login.TokenPolicy;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.TopicFinder;
+import io.tailrace.gateway.presence.Connection;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.ErrorCode;
+import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.ServerFrame;
 import io.tailrace.gateway.share.ShareSubscription;
 import java.util.HashMap;
@@ -19,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -43,6 +46,10 @@ final class ShareMembers {
 
     int count() {
         return members.size();
+    }
+
+    Stream<Connection.Subscription> describe() {
+        return members.values().stream().map(it -> new Connection.Subscription(it.wish().topicName(), "share", Filter.ALL));
     }
 
     boolean has(long id) {

@@ -8,6 +8,7 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.frames.SocketWriter;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.TopicFinder;
+import io.tailrace.gateway.presence.Connection;
 import io.tailrace.gateway.presence.Member;
 import io.tailrace.gateway.presence.MemberList;
 import io.tailrace.gateway.presence.Room;
@@ -29,6 +30,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
@@ -101,6 +103,11 @@ public final class SocketPresence {
                 visitor.name(),
                 shown(data, visitor),
                 System.currentTimeMillis());
+    }
+
+    Stream<Connection.Subscription> describe() {
+        return watches.values().stream()
+                .map(it -> new Connection.Subscription(it.frame.topic(), "presence", new Filter(it.room.key(), null, List.of(), List.of())));
     }
 
     private static String shown(String data, Visitor visitor) {

@@ -9,6 +9,7 @@ import io.tailrace.gateway.login.TokenPolicy;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.SubscriptionStart;
 import io.tailrace.gateway.loop.TopicFinder;
+import io.tailrace.gateway.presence.Connection;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.ErrorCode;
@@ -27,6 +28,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -73,6 +75,10 @@ final class SocketSubscriptions {
 
     int count() {
         return hosts.size();
+    }
+
+    Stream<Connection.Subscription> describe() {
+        return hosts.entrySet().stream().map(it -> it.getValue().describe(groups.containsKey(it.getKey()) ? "group" : "records"));
     }
 
     boolean has(long id) {

@@ -10,6 +10,7 @@ import io.tailrace.gateway.login.HttpAuthenticator;
 import io.tailrace.gateway.loop.ExpiryTimer;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.Pulsed;
+import io.tailrace.gateway.presence.Connection;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.PublishEvent;
@@ -27,13 +28,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One WebSocket of {@code tailrace.v1.json} or {@code tailrace.v1.bin}. It handles the client's frames and keeps its
  * subscriptions.
  */
-final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSession.Client {
+final class WebSocketSession implements Pulsed, Connection, FrameSocket.Listener, PublishSession.Client {
 
     /** A connection counts as dead after this long without any message or pong. */
     private static final long SILENCE_MS = 60_000;
@@ -86,6 +88,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     private boolean isTurnedAway;
 
     private long expiryTimer = ExpiryTimer.NONE;
+    private final long openedAtMs = System.currentTimeMillis();
     private boolean greeted;
     private boolean readingPaused;
     private long lastReceivedMs = SteadyClock.nowMs();
@@ -155,7 +158,20 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         socket.listen(this);
         shared.pingTimer().add(this);
         shared.loop().metrics().sockets(1);
-        shared.loop().users().audience().connections(1);
+        shared.loop().users().audience().opened(shared.context(), this);
+    }
+
+    @Override
+    public Visitor visitor() {
+        return visitor;
+    }
+
+    @Override
+    public Description describe() {
+        Stream<Subscription> all = Stream.concat(
+                subscriptions == null ? Stream.empty() : subscriptions.describe(),
+                shares == null ? Stream.empty() : shares.describe());
+        return new Description("websocket", openedAtMs, presence == null ? all : Stream.concat(all, presence.describe()));
     }
 
     @Override
@@ -519,7 +535,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         shared.pingTimer().remove(this);
         ExpiryTimer.cancel(expiryTimer, shared);
         shared.loop().metrics().sockets(-1);
-        shared.loop().users().audience().connections(-1);
+        shared.loop().users().audience().closed(shared.context(), this);
         if (presence != null) {
             presence.close(leavesForGood);
         }
