@@ -39,7 +39,7 @@ export function tile(title, value, more, tone) {
   return h('div', { class: `tile ${tone || ''}` }, h('h2', null, title), h('div', { class: 'figure' }, value), h('small', null, more));
 }
 
-/** A button with an icon and, if it is to be seen, a text. */
+/** A button with an icon and, if it is to be seen, a text. @param {string} text @param {{ name?: string, kind?: string, [attribute: string]: unknown }} [options] */
 export function button(text, { name, kind = '', ...props } = {}) {
   return h('button', { type: 'button', class: `button ${kind}`, ...props }, name && icon(name), text && h('span', null, text));
 }

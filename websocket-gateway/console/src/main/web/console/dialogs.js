@@ -8,8 +8,8 @@ import { h, put } from './dom.js';
 const LATE_MS = 2_000;
 
 /**
- * @param build given a place for errors, returns the fields
- * @param submit returns a promise; the dialog closes when it is fulfilled and stays, with the reason, when it is not. Is given a function that says why it takes long
+ * @param {{ title: string, text?: string, fields?: unknown[], action: string, kind?: string, wide?: boolean, stay?: boolean, submit: (tell: (why: string) => void) => Promise<unknown> }} options
+ *   `submit` returns a promise; the dialog closes when it is fulfilled and stays, with the reason, when it is not. Is given a function that says why it takes long
  */
 export function ask({ title, text, fields = [], action, kind = 'primary', wide = false, submit, stay = false }) {
   const problem = h('p', { class: 'problem', role: 'alert', hidden: true });

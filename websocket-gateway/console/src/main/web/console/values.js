@@ -40,7 +40,7 @@ function beginning(text, length) {
 }
 
 /** One line of it. @param size of the whole in bytes, if only its beginning was loaded */
-export function preview(it, as, schema, size = undefined) {
+export function preview(it, as = undefined, schema = undefined, size = undefined) {
   if (it === null || it === undefined) return h('span', { class: 'nothing' }, 'null');
   if (it.length === 0) return h('span', { class: 'nothing' }, 'empty');
   const { text, as: found, problem } = read(it, as, schema);

@@ -16,8 +16,6 @@ import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -126,11 +124,7 @@ final class ConsoleAudienceIT {
     /** Returns a token from node 1 or 2. They have no login, and accept each other's tokens. */
     private static String token(String name) throws Exception {
         String wish = "{'name':'" + name + "','grants':[{'topic':'chat','keys':['team','inbox/*']}]}";
-        HttpRequest request = HttpRequest.newBuilder(URI.create(web(1) + "v1/tokens"))
-                .header("content-type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofString(wish.replace('\'', '"')))
-                .build();
-        return new JsonObject(HTTP.send(request, HttpResponse.BodyHandlers.ofString()).body()).getString("token");
+        return new JsonObject(Http.post(web(1) + "v1/tokens", wish.replace('\'', '"')).body()).getString("token");
     }
 
     @Test

@@ -7,11 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.command.TypedLine;
 import io.tailrace.support.Eventually;
+import io.tailrace.support.Http;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.InputStream;
 import java.net.URI;
-import java.net.http.HttpClient;
+import java.net.URLEncoder;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -40,8 +41,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 final class ConnectionsIT {
 
-    private static final HttpClient HTTP =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private static final String SHOP = basic("shop");
     private static final String VIEWER = basic("viewer");
     private static final String VISITOR = "203.0.113.7";
@@ -109,7 +108,7 @@ final class ConnectionsIT {
         if (body != null) {
             request.POST(HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')));
         }
-        return HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
+        return Http.CLIENT.send(request.build(), HttpResponse.BodyHandlers.ofString());
     }
 
     private static JsonObject json(String login, String path, String body) throws Exception {
@@ -126,7 +125,7 @@ final class ConnectionsIT {
 
     private static Socket socket(String token) throws Exception {
         Socket socket =
-                Socket.open(HTTP, URI.create("ws://127.0.0.1:" + broker.httpPort() + "/v1/socket"), "tailrace.v1.json");
+                Socket.open(Http.CLIENT, URI.create("ws://127.0.0.1:" + broker.httpPort() + "/v1/socket"), "tailrace.v1.json");
         socket.send(JsonObject.of("type", "hello", "token", token).encode());
         for (String topic : List.of("chat", "secret")) {
             socket.send(JsonObject.of("type", "sub", "id", topic.length(), "topic", topic)
@@ -137,8 +136,8 @@ final class ConnectionsIT {
     }
 
     private static InputStream stream(String token) throws Exception {
-        HttpResponse<InputStream> response = HTTP.send(
-                request(token, "topics/chat/records?key=room/1")
+        HttpResponse<InputStream> response = Http.CLIENT.send(
+                request(token, "topics/chat/records?filter=" + URLEncoder.encode("{\"key\":\"room/1\"}", UTF_8))
                         .header("accept", "text/event-stream")
                         .build(),
                 HttpResponse.BodyHandlers.ofInputStream());
