@@ -79,7 +79,15 @@ final class ConsoleImportIT {
         browser.find("dialog button[type=submit]").click();
         browser.until("the end", () -> browser.shows("Wrote 2 records"));
 
-        run("", "produce", "twin", dir.resolve("people.csv").toString(), "--key-column", "Id", "--time-column", "Since");
+        run(
+                "",
+                "produce",
+                "twin",
+                dir.resolve("people.csv").toString(),
+                "--key-column",
+                "Id",
+                "--time-column",
+                "Since");
         assertThat(stored("people"))
                 .isEqualTo(stored("twin"))
                 .startsWith("7 {\"Id\":\"7\",\"Name\":\"<b>Ann</b>\",\"Since\":\"2001-09-09 01:46:40\"} 1000000000000");

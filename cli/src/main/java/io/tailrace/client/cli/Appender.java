@@ -128,7 +128,8 @@ final class Appender {
         return written == 0
                 ? error
                 : new CommandException(
-                        error.getMessage() + " (" + TopicEdits.count(written, "record") + (written == 1 ? " is" : " are") + " written)",
+                        error.getMessage() + " (" + TopicEdits.count(written, "record")
+                                + (written == 1 ? " is" : " are") + " written)",
                         error);
     }
 

@@ -182,7 +182,8 @@ final class Import {
         for (FileRecord it = reader.next(); it != null; it = reader.next()) {
             List<Header> all = new ArrayList<>(headers);
             all.addAll(it.headers());
-            action.accept(new FileRecord(it.line(), it.key() == null ? key : it.key(), it.value(), all, it.timestamp()));
+            action.accept(
+                    new FileRecord(it.line(), it.key() == null ? key : it.key(), it.value(), all, it.timestamp()));
         }
     }
 

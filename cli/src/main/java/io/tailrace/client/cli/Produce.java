@@ -104,7 +104,8 @@ final class Produce {
             boolean encodes = RecordEncoder.isRequested(call);
             Source source = encodes ? encoded(read) : read;
             SimpleRecord first = isThere || !(call.has("--json") || encodes) ? null : next(source);
-            Appender target = new Appender(cluster, isThere ? Topics.known(cluster, topic) : create(call, cluster, topic));
+            Appender target =
+                    new Appender(cluster, isThere ? Topics.known(cluster, topic) : create(call, cluster, topic));
             appender = target;
             try {
                 for (SimpleRecord record = first == null ? next(source) : first;
@@ -118,7 +119,8 @@ final class Produce {
             }
         }
         if (skipped > 0) {
-            call.err().println("skipped " + TopicEdits.count(skipped, "blank line") + ", because the topic is compacted");
+            call.err()
+                    .println("skipped " + TopicEdits.count(skipped, "blank line") + ", because the topic is compacted");
         }
         if (keyless > 0) {
             call.err()
@@ -130,9 +132,12 @@ final class Produce {
     }
 
     private void suggestImport() {
-        boolean isPlain = separator == null && !call.has("--json") && call.words().size() > 1;
+        boolean isPlain =
+                separator == null && !call.has("--json") && call.words().size() > 1;
         if (isPlain && call.word(1).matches("(?i).*\\.(csv|tsv|json)")) {
-            call.err().println("each line of " + call.word(1) + " is written as it is; to read its columns or fields, add --import");
+            call.err()
+                    .println("each line of " + call.word(1)
+                            + " is written as it is; to read its columns or fields, add --import");
         }
     }
 

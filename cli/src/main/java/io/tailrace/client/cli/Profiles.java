@@ -67,9 +67,11 @@ final class Profiles {
 
     /** Warns if {@code TAILRACE_SERVER} sends a command to another address than that of its profile. */
     static void warnIfRedirected(TypedCommand call) {
-        boolean isExplicit = Stream.of("--profile", "--server", "--command-config").anyMatch(call::has)
-                || call.all("--property").stream().anyMatch(it -> it.startsWith(Server.SERVERS + "="));
-        if (!isExplicit && !List.of("profiles", "completion").contains(call.verb().first())) {
+        boolean isExplicit =
+                Stream.of("--profile", "--server", "--command-config").anyMatch(call::has)
+                        || call.all("--property").stream().anyMatch(it -> it.startsWith(Server.SERVERS + "="));
+        if (!isExplicit
+                && !List.of("profiles", "completion").contains(call.verb().first())) {
             warnOfServerVariable(call);
         }
     }
@@ -79,8 +81,10 @@ final class Profiles {
             Path file = folder(call.environment()).resolve(name + ENDING);
             String own = Files.exists(file) ? PropertyFile.read(file).get(Server.SERVERS) : null;
             if (own != null && !own.equals(server.strip())) {
-                call.err().println("warning: TAILRACE_SERVER sends commands to " + server + ", not to " + own
-                        + " of profile " + name + ", whose other settings still apply; unset it, or add -P " + name);
+                call.err()
+                        .println("warning: TAILRACE_SERVER sends commands to " + server + ", not to " + own
+                                + " of profile " + name + ", whose other settings still apply; unset it, or add -P "
+                                + name);
             }
         }));
     }
@@ -88,7 +92,9 @@ final class Profiles {
     private static void warnOfVariables(TypedCommand call) {
         variable(call, "TAILRACE_PROFILE").ifPresent(name -> current(folder(call.environment()))
                 .filter(usual -> !usual.equals(name))
-                .ifPresent(usual -> call.err().println("warning: TAILRACE_PROFILE selects profile " + name + ", not " + usual + "; unset it")));
+                .ifPresent(usual -> call.err()
+                        .println("warning: TAILRACE_PROFILE selects profile " + name + ", not " + usual
+                                + "; unset it")));
         warnOfServerVariable(call);
     }
 

@@ -119,11 +119,13 @@ final class TopicEdits {
                         isThere ? null : result.replicationFactor(),
                         !isThere);
                 if (!call.has("--json")) {
-                    CommandOutput.say(call, isThere
-                                            ? "there is a topic " + result.name() + " already"
-                                            : "created " + result.name() + ": "
-                                                    + count(result.numPartitions(), "partition") + ", "
-                                                    + count(result.replicationFactor(), "replica"));
+                    CommandOutput.say(
+                            call,
+                            isThere
+                                    ? "there is a topic " + result.name() + " already"
+                                    : "created " + result.name() + ": "
+                                            + count(result.numPartitions(), "partition") + ", "
+                                            + count(result.replicationFactor(), "replica"));
                 }
             }
             if (call.has("--json") && !table.isEmpty()) {

@@ -147,14 +147,14 @@ final class Topics {
 
     static DescribeConfigsResult configs(Cluster cluster, String name) {
         return cluster.any(
-                            new DescribeConfigsRequestData()
-                                    .setResources(List.of(new DescribeConfigsResource()
-                                            .setResourceType(RESOURCE)
-                                            .setResourceName(name)
-                                            .setConfigurationKeys(null))),
-                            new DescribeConfigsResponseData())
-                    .results()
-                    .get(0);
+                        new DescribeConfigsRequestData()
+                                .setResources(List.of(new DescribeConfigsResource()
+                                        .setResourceType(RESOURCE)
+                                        .setResourceName(name)
+                                        .setConfigurationKeys(null))),
+                        new DescribeConfigsResponseData())
+                .results()
+                .get(0);
     }
 
     private static int config(TypedCommand call) {

@@ -50,9 +50,13 @@ final class ImportIT {
         assertThat(preview.complaints()).contains("Line 1 is skipped", "1 record would be written");
         assertThat(stored("people", "%s")).isEmpty();
 
-        TypedLine done =
-                run("", "produce", "people", file, "--key-column", "id", "--value-column", "name", "--time-column", "born");
-        assertThat(done.lines()).as(done.complaints()).singleElement().asString().startsWith("wrote 1 record to people");
+        TypedLine done = run(
+                "", "produce", "people", file, "--key-column", "id", "--value-column", "name", "--time-column", "born");
+        assertThat(done.lines())
+                .as(done.complaints())
+                .singleElement()
+                .asString()
+                .startsWith("wrote 1 record to people");
         assertThat(stored("people", "%k %s %T")).containsExactly("7 Ann 1000000000000");
     }
 
@@ -67,9 +71,11 @@ final class ImportIT {
         }
         assertThat(stored("whole", "%s")).isEmpty();
 
-        assertThat(run("key,value\na,b,c", "produce", "unborn", "--import").code()).isOne();
+        assertThat(run("key,value\na,b,c", "produce", "unborn", "--import").code())
+                .isOne();
         assertThat(run("", "topics", "--names").lines()).doesNotContain("unborn");
-        assertThat(run("key,value\na,b", "produce", "unborn", "--import").code()).isZero();
+        assertThat(run("key,value\na,b", "produce", "unborn", "--import").code())
+                .isZero();
         assertThat(stored("unborn", "%k %s")).containsExactly("a b");
     }
 
@@ -91,8 +97,10 @@ final class ImportIT {
 
         TypedLine keyless = run("c:3\n\nd\ne:5\n", "produce", "prices", "-K", ":");
         assertThat(keyless.code()).isOne();
-        assertThat(keyless.complaints()).contains("line 3 has no key, which a compacted topic needs (1 record is written)");
-        assertThat(run("\n{\"value\":\"x\"}", "produce", "prices", "--json").complaints()).contains("line 2 has no key");
+        assertThat(keyless.complaints())
+                .contains("line 3 has no key, which a compacted topic needs (1 record is written)");
+        assertThat(run("\n{\"value\":\"x\"}", "produce", "prices", "--json").complaints())
+                .contains("line 2 has no key");
         assertThat(stored("prices", "%k %s")).containsExactly("a 1", "b 2", "c 3");
     }
 }

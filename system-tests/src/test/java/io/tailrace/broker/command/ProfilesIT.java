@@ -83,7 +83,8 @@ final class ProfilesIT {
     @Test
     void aVariableThatOverridesTheProfileIsNamed() {
         String warning = "TAILRACE_SERVER sends commands to " + first.address() + ", not to " + second.address();
-        assertThat(TypedLine.run(environment, "profiles", "use", "b").complaints()).contains(warning);
+        assertThat(TypedLine.run(environment, "profiles", "use", "b").complaints())
+                .contains(warning);
         assertThat(TypedLine.run(environment, "profiles").complaints()).contains(warning);
         TypedLine created = TypedLine.run(environment, "topics", "create", "astray");
         assertThat(created.complaints()).contains(warning).hasLineCount(1);
@@ -93,14 +94,21 @@ final class ProfilesIT {
         run("profiles", "set", "a", "-s", first.address());
         environment.put("TAILRACE_PROFILE", "a");
         TypedLine listed = TypedLine.run(environment, "profiles");
-        assertThat(listed.complaints()).contains("TAILRACE_PROFILE selects profile a, not b").hasLineCount(1);
-        assertThat(listed.lines()).filteredOn(line -> line.endsWith("yes")).singleElement().asString().startsWith("a ");
+        assertThat(listed.complaints())
+                .contains("TAILRACE_PROFILE selects profile a, not b")
+                .hasLineCount(1);
+        assertThat(listed.lines())
+                .filteredOn(line -> line.endsWith("yes"))
+                .singleElement()
+                .asString()
+                .startsWith("a ");
     }
 
     @Test
     void aLoginOfTheProfileIsNotBlamedOnAnOption() {
         run("profiles", "set", "b", "--login", "alice:secret");
-        assertThat(TypedLine.run(environment, "topics", "-P", "b").complaints()).contains("does not use SASL", "the profile in use");
+        assertThat(TypedLine.run(environment, "topics", "-P", "b").complaints())
+                .contains("does not use SASL", "the profile in use");
     }
 
     @Test

@@ -124,8 +124,8 @@ final class ConnectionsIT {
     }
 
     private static Socket socket(String token) throws Exception {
-        Socket socket =
-                Socket.open(Http.CLIENT, URI.create("ws://127.0.0.1:" + broker.httpPort() + "/v1/socket"), "tailrace.v1.json");
+        Socket socket = Socket.open(
+                Http.CLIENT, URI.create("ws://127.0.0.1:" + broker.httpPort() + "/v1/socket"), "tailrace.v1.json");
         socket.send(JsonObject.of("type", "hello", "token", token).encode());
         for (String topic : List.of("chat", "secret")) {
             socket.send(JsonObject.of("type", "sub", "id", topic.length(), "topic", topic)
@@ -234,7 +234,8 @@ final class ConnectionsIT {
     @Test
     void anEndUserCannotBackdateARecord() throws Exception {
         String record = "{'key':'lobby','value':'old','timestamp':1000000000000}";
-        assertThat(send(token("ben"), "topics/chat/records", record).statusCode()).isEqualTo(403);
+        assertThat(send(token("ben"), "topics/chat/records", record).statusCode())
+                .isEqualTo(403);
         json(SHOP, "topics/chat/records", record);
         assertThat(json(SHOP, "topics/chat/records?last=1", null).encode()).contains("1000000000000");
     }

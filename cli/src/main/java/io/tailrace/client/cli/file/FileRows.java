@@ -79,8 +79,8 @@ final class FileRows {
         return TableRows.DECLARED.matcher(head).lookingAt()
                 || lines.stream().filter(it -> it.indexOf('\t') > 0).count() > 1
                 || lines.stream()
-                        .anyMatch(it ->
-                                SEPARATOR.matcher(it).find() && HEADER.matcher(it).find());
+                        .anyMatch(it -> SEPARATOR.matcher(it).find()
+                                && HEADER.matcher(it).find());
     }
 
     private static Reader decode(InputStream raw) throws IOException {

@@ -117,7 +117,11 @@ public final class RecordReader {
                 row.line(),
                 key.isEmpty() ? null : content(row, key),
                 value.isEmpty() ? whole(row).getBytes(UTF_8) : content(row, value),
-                headers(headers < 0 || headers >= row.cells().size() ? null : row.cells().get(headers), row.line()),
+                headers(
+                        headers < 0 || headers >= row.cells().size()
+                                ? null
+                                : row.cells().get(headers),
+                        row.line()),
                 time.isEmpty() ? null : time(row, time));
     }
 

@@ -150,9 +150,11 @@ final class TableRows implements Row.Source {
             }
             // Spreadsheets also save columns that are formatted but empty.
             if (!hasHeader || !given.get(i).isEmpty() || sample.stream().anyMatch(it -> it.hasText(column))) {
-                // Only a first column, such as an index, commonly has no name. Other gaps suggest a title or merged cells.
+                // Only a first column, such as an index, commonly has no name. Other gaps suggest a title or merged
+                // cells.
                 if (headerLine == null && given.get(i).isEmpty() && !names.isEmpty()) {
-                    throw Row.invalid(row.line(), "has no name for column " + (i + 1) + "; name it, or set the header line");
+                    throw Row.invalid(
+                            row.line(), "has no name for column " + (i + 1) + "; name it, or set the header line");
                 }
                 if (!seen.add(name)) {
                     throw new CommandException("two columns are named \"" + name + "\"; rename one");
@@ -176,7 +178,8 @@ final class TableRows implements Row.Source {
         for (int i = 0; i < count; i++) {
             if (used.get(i)) {
                 cells.add(row.cells().get(i));
-                repeatsHeader &= Objects.equals(row.cells().get(i), first.cells().get(i));
+                repeatsHeader &=
+                        Objects.equals(row.cells().get(i), first.cells().get(i));
             } else if (!isSaved && row.hasText(i)) {
                 throw Row.invalid(row.line(), "has text in column " + (i + 1) + ", which has no name");
             }

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 final class Timestamps {
 
     private static final Pattern EPOCH = Pattern.compile("(\\d{9,10}|\\d{12,13})(?:\\.(\\d+))?");
-    private static final Pattern DATE = Pattern.compile(
-            "(?i)(?:(\\d{4})[-/](\\d\\d?)[-/](\\d\\d?)|(\\d\\d?)\\.(\\d\\d?)\\.(\\d{4}))"
+    private static final Pattern DATE =
+            Pattern.compile("(?i)(?:(\\d{4})[-/](\\d\\d?)[-/](\\d\\d?)|(\\d\\d?)\\.(\\d\\d?)\\.(\\d{4}))"
                     + "(?:[T ]+(\\d\\d?):(\\d\\d)(?::(\\d\\d)(?:[.,](\\d+))?)? *(Z|UTC|([+-])(\\d\\d):?(\\d\\d)?)?)?");
 
     private Timestamps() {}

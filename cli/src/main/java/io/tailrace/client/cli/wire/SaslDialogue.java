@@ -60,7 +60,7 @@ final class SaslDialogue {
         if (answer.errorCode() == Errors.ILLEGAL_SASL_STATE.code()) {
             throw new CommandException(
                     "this broker does not use SASL on that port; remove the login, which comes from --login,"
- + " security.protocol or the profile in use (see tailrace profiles)");
+                            + " security.protocol or the profile in use (see tailrace profiles)");
         }
         if (answer.errorCode() != 0) {
             throw new CommandException(

@@ -57,7 +57,9 @@ final class RecordReaderTest {
         String rows = "key;value\n" + "k;some text\n".repeat(10_000);
         assertThat(csv(rows)).hasSize(10_000);
         assertThatThrownBy(() -> csv(rows + "k;a;b")).hasMessageContaining("line 10002 has 3 cells");
-        assertThat(csv("key;value\nk;\"" + "x".repeat(100_000) + "\"").getJsonObject(0).getString("value"))
+        assertThat(csv("key;value\nk;\"" + "x".repeat(100_000) + "\"")
+                        .getJsonObject(0)
+                        .getString("value"))
                 .hasSize(100_000);
     }
 
@@ -89,7 +91,8 @@ final class RecordReaderTest {
     private static JsonArray read(JsonObject one, Set<String> notes) throws IOException {
         JsonObject options = one.getJsonObject("options", new JsonObject());
         Map<String, String> settings = new HashMap<>();
-        one.getJsonObject("settings", new JsonObject()).forEach(it -> settings.put(it.getKey(), (String) it.getValue()));
+        one.getJsonObject("settings", new JsonObject())
+                .forEach(it -> settings.put(it.getKey(), (String) it.getValue()));
         RecordReader reader = new RecordReader(
                 new ByteArrayInputStream(one.getString("text").getBytes(one.getString("encoding", "utf-8"))),
                 one.getString("file"),

@@ -61,7 +61,8 @@ record VisitorAccess(
 
     @Override
     public String clientAddress(HttpServerRequest request) {
-        return proxies.client(Access.super.clientAddress(request), request.headers().getAll("x-forwarded-for"));
+        return proxies.client(
+                Access.super.clientAddress(request), request.headers().getAll("x-forwarded-for"));
     }
 
     @Override

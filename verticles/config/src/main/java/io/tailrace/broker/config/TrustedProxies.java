@@ -74,7 +74,6 @@ public final class TrustedProxies {
 
     /** Parses an address, to which some proxies add the client's port. Returns null for any other text. */
     private static @Nullable InetAddress parse(String hop) {
-        return NetUtil.createInetAddressFromIpAddressString(
-                hop.strip().replaceFirst("^([\\d.]+|\\[.*]):\\d+$", "$1"));
+        return NetUtil.createInetAddressFromIpAddressString(hop.strip().replaceFirst("^([\\d.]+|\\[.*]):\\d+$", "$1"));
     }
 }

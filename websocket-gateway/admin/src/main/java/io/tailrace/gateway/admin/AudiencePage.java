@@ -65,7 +65,8 @@ record AudiencePage(EndUsers users, MetadataView metadata) {
         subscriptions.forEach((name, count) -> {
             TopicImage topic = metadata.image().topics().get(name);
             if (topic != null && visitor.sees(name)) {
-                rows.add(users.audience().present(topic.id())
+                rows.add(users.audience()
+                        .present(topic.id())
                         .map(present -> JsonObject.of("topic", name, "subscriptions", count, "present", present)));
             }
         });

@@ -107,8 +107,9 @@ record ConnectionPages(EndUsers users) {
     private Future<JsonObject> ask(JsonObject query) {
         Map<Integer, Future<JsonObject>> asked = users.audience().query(query);
         return Future.join(List.copyOf(asked.values())).transform(any -> {
-            List<Integer> unreached = asked.keySet().stream()
-                    .filter(node -> asked.get(node).failed())
+            List<Integer> unreached = asked.entrySet().stream()
+                    .filter(it -> it.getValue().failed())
+                    .map(Map.Entry::getKey)
                     .toList();
             List<JsonObject> responses = asked.values().stream()
                     .filter(Future::succeeded)

@@ -107,7 +107,8 @@ public record Visitor(
         }
         List<NewRecord.Header> headers = new ArrayList<>(record.headers());
         headers.add(new NewRecord.Header(SENDER_HEADER, sender.getBytes(UTF_8)));
-        return new NewRecord(record.partition(), record.key(), record.value(), headers, record.encode(), record.timestampMs());
+        return new NewRecord(
+                record.partition(), record.key(), record.value(), headers, record.encode(), record.timestampMs());
     }
 
     /** Returns the application's end user that the client's token names, or an empty string. */

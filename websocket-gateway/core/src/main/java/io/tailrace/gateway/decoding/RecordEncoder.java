@@ -90,7 +90,9 @@ public final class RecordEncoder {
                 record.partition(),
                 encode("key" + which, subject(how.keySubject(), true), null, record.key()),
                 encode("value" + which, subject(how.valueSubject(), false), how.message(), record.value()),
-                record.headers().stream().filter(it -> !isReplaced(it, how)).toList(), null, record.timestampMs());
+                record.headers().stream().filter(it -> !isReplaced(it, how)).toList(),
+                null,
+                record.timestampMs());
     }
 
     /**

@@ -94,8 +94,8 @@ public final class HttpAuthenticator {
     /** Returns the identity of a client without a login: that of its certificate, or anonymous. */
     public Visitor nobody(HttpServerRequest request) {
         SSLSession session = request.connection().sslSession();
-        Visitor visitor = Visitor.of(
-                session == null ? KafkaPrincipal.ANONYMOUS : access.holder(session), request, access);
+        Visitor visitor =
+                Visitor.of(session == null ? KafkaPrincipal.ANONYMOUS : access.holder(session), request, access);
         Visitor known = last;
         if (known != null && known.equals(visitor)) {
             return known;
@@ -198,7 +198,12 @@ public final class HttpAuthenticator {
         } else {
             return Future.failedFuture(new NotReadyException());
         }
-        return bearer.onFailure(why -> users.audience().tokenRejected(host, String.valueOf(why.getMessage()), token, find(token).isPresent()));
+        return bearer.onFailure(why -> users.audience()
+                .tokenRejected(
+                        host,
+                        String.valueOf(why.getMessage()),
+                        token,
+                        find(token).isPresent()));
     }
 
     private Future<Token> verify(String text) {

@@ -129,7 +129,8 @@ public record LoginResource(Access access, LoginService service) {
                                         + "; have the log-in service name fewer groups in it");
                         return token;
                     }
-                    access.audit(AccessEvent.login(bearer.principal(), access.clientAddress(request), "OpenID Connect"));
+                    access.audit(
+                            AccessEvent.login(bearer.principal(), access.clientAddress(request), "OpenID Connect"));
                     ctx.response().addCookie(cookie(SESSION, token, callback));
                     redirect(ctx, CONSOLE);
                     return token;

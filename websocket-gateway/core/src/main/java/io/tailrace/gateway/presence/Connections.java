@@ -184,9 +184,8 @@ public final class Connections {
         }
         KeyScope scope = filter.keys();
         Set<ByteBuffer> keys = scope != null ? scope.keys() : filter.key() == null ? Set.of() : Set.of(filter.key());
-        Set<ByteBuffer> prefixes = scope != null
-                ? scope.beginnings()
-                : filter.keyPrefix() == null ? Set.of() : Set.of(filter.keyPrefix());
+        Set<ByteBuffer> prefixes =
+                scope != null ? scope.beginnings() : filter.keyPrefix() == null ? Set.of() : Set.of(filter.keyPrefix());
         List<String> texts = Stream.concat(
                         keys.stream().map(Connections::text), prefixes.stream().map(it -> text(it) + "*"))
                 .limit(MAX_KEYS)

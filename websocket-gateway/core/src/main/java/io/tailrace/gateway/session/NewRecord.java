@@ -15,7 +15,12 @@ import org.jspecify.annotations.Nullable;
 // The arrays are only passed from a frame to a batch, so equals and hashCode are never used.
 @SuppressWarnings("ArrayRecordComponent")
 public record NewRecord(
-        int partition, byte @Nullable [] key, byte @Nullable [] value, List<Header> headers, @Nullable Encode encode, long timestampMs) {
+        int partition,
+        byte @Nullable [] key,
+        byte @Nullable [] value,
+        List<Header> headers,
+        @Nullable Encode encode,
+        long timestampMs) {
 
     public static final int ANY_PARTITION = -1;
     public static final long NOW = -1;

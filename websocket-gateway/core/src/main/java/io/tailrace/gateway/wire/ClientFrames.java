@@ -113,7 +113,16 @@ public final class ClientFrames {
             case "unsub" -> new ClientFrame.Unsubscribe(fields.number("id"));
             case "pub" ->
                 publish((ExactJson.concerns(fields.object()) ? JsonFields.exact(text) : fields)
-                        .only(Set.of("type", "seq", "topic", "partition", "key", "value", "headers", "encode", "timestamp")));
+                        .only(Set.of(
+                                "type",
+                                "seq",
+                                "topic",
+                                "partition",
+                                "key",
+                                "value",
+                                "headers",
+                                "encode",
+                                "timestamp")));
             case "commit" -> commit(fields);
             case "release" -> new ClientFrame.Release(fields.number("id"), partitions(fields));
             case "ping" -> new ClientFrame.Ping();

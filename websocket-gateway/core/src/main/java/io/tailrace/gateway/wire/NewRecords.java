@@ -47,7 +47,7 @@ final class NewRecords {
                 bytes("value", fields.any("value")),
                 List.copyOf(headers),
                 encode(fields),
- fields.number("timestamp", NewRecord.NOW));
+                fields.number("timestamp", NewRecord.NOW));
     }
 
     private static NewRecord.@Nullable Encode encode(JsonFields fields) {

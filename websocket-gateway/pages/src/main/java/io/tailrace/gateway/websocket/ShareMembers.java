@@ -49,7 +49,8 @@ final class ShareMembers {
     }
 
     Stream<Connection.Subscription> describe() {
-        return members.values().stream().map(it -> new Connection.Subscription(it.wish().topicName(), "share", Filter.ALL));
+        return members.values().stream()
+                .map(it -> new Connection.Subscription(it.wish().topicName(), "share", Filter.ALL));
     }
 
     boolean has(long id) {

@@ -107,7 +107,8 @@ public final class SocketPresence {
 
     Stream<Connection.Subscription> describe() {
         return watches.values().stream()
-                .map(it -> new Connection.Subscription(it.frame.topic(), "presence", new Filter(it.room.key(), null, List.of(), List.of())));
+                .map(it -> new Connection.Subscription(
+                        it.frame.topic(), "presence", new Filter(it.room.key(), null, List.of(), List.of())));
     }
 
     private static String shown(String data, Visitor visitor) {

@@ -78,7 +78,8 @@ final class SocketSubscriptions {
     }
 
     Stream<Connection.Subscription> describe() {
-        return hosts.entrySet().stream().map(it -> it.getValue().describe(groups.containsKey(it.getKey()) ? "group" : "records"));
+        return hosts.entrySet().stream()
+                .map(it -> it.getValue().describe(groups.containsKey(it.getKey()) ? "group" : "records"));
     }
 
     boolean has(long id) {

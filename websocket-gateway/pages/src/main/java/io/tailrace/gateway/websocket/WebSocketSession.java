@@ -171,7 +171,8 @@ final class WebSocketSession implements Pulsed, Connection, FrameSocket.Listener
         Stream<Subscription> all = Stream.concat(
                 subscriptions == null ? Stream.empty() : subscriptions.describe(),
                 shares == null ? Stream.empty() : shares.describe());
-        return new Description("websocket", openedAtMs, presence == null ? all : Stream.concat(all, presence.describe()));
+        return new Description(
+                "websocket", openedAtMs, presence == null ? all : Stream.concat(all, presence.describe()));
     }
 
     @Override
