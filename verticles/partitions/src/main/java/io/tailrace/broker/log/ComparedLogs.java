@@ -17,6 +17,10 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class ComparedLogs {
 
+    /** The result for a log that cannot be loaded. It wins over an empty log, and loses against any other. */
+    private static final CompareLogs.Result UNREADABLE =
+            new CompareLogs.Result(Errors.NONE, true, Integer.MIN_VALUE, -1);
+
     private ComparedLogs() {}
 
     /** Passes the request of another node to this node's shards. */
@@ -41,13 +45,25 @@ final class ComparedLogs {
             HostedPartition partition = partitions.hosted(part.partition());
             if (partitions.brokerEpoch() < 0 || partitions.leaderEpoch(part.partition()) != part.leaderEpoch()) {
                 results.add(CompareLogs.Result.refused(Errors.UNKNOWN_LEADER_EPOCH));
-            } else if (partition == null || partition.isCorrupt()) {
+            } else if (partition == null) {
                 results.add(CompareLogs.Result.NOT_LONGER);
             } else {
-                results.add(compare(partition.log(), part));
+                CompareLogs.Result result = compare(partition.log(), part);
+                boolean isHeld = partitions.isHeld(partition);
+                results.add(isHeld && isLastCopy(partition, part) ? UNREADABLE : result);
             }
         }
         return new CompareLogs.Reply(results);
+    }
+
+    /**
+     * Returns true if the leader has no records, and this log is too damaged to load. The partition had better wait for
+     * the operator than start empty and delete this log. That is offered once, so that an unclean election can end it.
+     */
+    private static boolean isLastCopy(HostedPartition partition, CompareLogs.Part leader) {
+        return leader.endOffset() == 0
+                && partition.log().isCorrupt()
+                && !partition.hold().wasElected();
     }
 
     /**

@@ -66,6 +66,10 @@ final class HostedPartition {
 
     private boolean corrupt;
 
+    /** Null until the log is corrupt. */
+    private @Nullable CorruptLogHold hold;
+
+    private boolean hasNewLog;
     private boolean recopying;
     private boolean mirrored;
     private boolean wasInSync;
@@ -136,6 +140,23 @@ final class HostedPartition {
     /** Returns true if a read or the loading of the log has found corruption. */
     boolean isCorrupt() {
         return corrupt || log.isCorrupt();
+    }
+
+    /** Returns what delays the replacement of this log. Call it only if the log is corrupt. */
+    CorruptLogHold hold() {
+        if (hold == null) {
+            hold = new CorruptLogHold(nodeId);
+        }
+        return hold;
+    }
+
+    /** Returns true if this node had no log of the partition when it was opened. */
+    boolean hasNewLog() {
+        return hasNewLog;
+    }
+
+    void markNewLog() {
+        hasNewLog = true;
     }
 
     /**
@@ -347,6 +368,11 @@ final class HostedPartition {
         log.onHighWatermark(now);
         long hidden = appendedBytes - visibleBytes;
         long end = log.logEndOffset();
+        if (hidden == 0 && now > before) {
+            // The records were written before the partition was opened.
+            long offsets = Math.max(1, end - log.logStartOffset());
+            return Math.max(1, (long) Math.ceil((double) log.sizeBytes() * (now - before) / offsets));
+        }
         long bytes = now >= end
                 ? hidden
                 : Math.min(hidden, (long) Math.ceil((double) hidden * (now - before) / (end - before)));

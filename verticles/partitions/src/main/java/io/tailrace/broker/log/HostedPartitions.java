@@ -20,6 +20,7 @@ import io.tailrace.cluster.replication.RoleEvent;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.ShardLog;
 import io.tailrace.log.disk.StorageException;
+import io.tailrace.protocol.time.SteadyClock;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -117,7 +118,7 @@ final class HostedPartitions {
         @Override
         public boolean isCorrupt(TopicIdPartition partition) {
             HostedPartition hosted = byKey.get(key(partition));
-            return hosted != null && hosted.isCorrupt();
+            return hosted != null && hosted.isCorrupt() && !isHeld(hosted);
         }
     }
 
@@ -329,7 +330,17 @@ final class HostedPartitions {
 
     /** Returns true if a failed replica must be reported to the controller; see {@link ReplicaRoles#isToBeReported}. */
     boolean isToBeReported(PartitionKey key, boolean isReadable, boolean isCorrupt) {
-        return roles.isToBeReported(id(key), isReadable, isCorrupt);
+        HostedPartition hosted = byKey.get(key);
+        return (hosted == null || !isHeld(hosted)) && roles.isToBeReported(id(key), isReadable, isCorrupt);
+    }
+
+    /** Returns true if the log is corrupt, but must stay as it is for now; see {@link CorruptLogHold}. */
+    boolean isHeld(HostedPartition hosted) {
+        return hosted.isCorrupt()
+                && hosted.key()
+                        .in(roles.image())
+                        .filter(partition -> hosted.hold().isHeld(roles.image(), partition, SteadyClock.nowMs()))
+                        .isPresent();
     }
 
     /** Returns true if the ISR has this node and another one, which could continue alone. */
@@ -455,6 +466,7 @@ final class HostedPartitions {
     private void open(RoleEffect.Open it, long nowMs) {
         TopicIdPartition partition = it.partition();
         boolean failedBefore = roles.unopened().contains(partition);
+        boolean isNew = shardLog.partition(partition.topicPartition()).isEmpty();
         PartitionLog log;
         try {
             log = shardLog.create(
@@ -473,6 +485,9 @@ final class HostedPartitions {
         long firstNewProducerId = metadata.image().nextProducerId();
         HostedPartition hosted =
                 new HostedPartition(key, log, it.topic(), nodeId, replicaLagMaxMs, it.recopies(), firstNewProducerId);
+        if (isNew) {
+            hosted.markNewLog();
+        }
         hosted.traffic(trafficOfClosed.remove(key));
         hosted.remote(remoteLog(key));
         byKey.put(key, hosted);

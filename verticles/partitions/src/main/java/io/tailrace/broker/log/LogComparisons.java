@@ -55,7 +55,7 @@ final class LogComparisons {
      * The maximum time that a newly elected leader waits for the other active replicas to compare their logs with its
      * own. After that it leads anyway, because nodes of earlier releases never respond.
      */
-    private static final long MAX_WAIT_MS = 20_000;
+    static final long MAX_WAIT_MS = 20_000;
 
     /**
      * How long a new leader also asks fenced replicas. A node is fenced from its registration until it has started, so
@@ -109,9 +109,15 @@ final class LogComparisons {
             return replicas.brokerEpochs().containsKey(node);
         }
 
+        /** Returns true if this node's log is gone. It then waits as long for nodes that are down as for active ones. */
+        boolean hasLostLog() {
+            return partition.hasNewLog() && replicas.leaderEpoch() > 0;
+        }
+
         /** In epoch 0 no leader has crashed yet, so a new partition does not wait for nodes that are down. */
         boolean isToBeAsked(int node) {
             return isActive(node)
+                    || hasLostLog()
                     || (replicas.leaderEpoch() > 0 && SteadyClock.nowMs() - startMs < MAX_FENCED_WAIT_MS)
                     || results.getOrDefault(node, CompareLogs.Result.NOT_LONGER).isLonger();
         }
@@ -302,7 +308,7 @@ final class LogComparisons {
 
     private static CompareLogs.Result withoutResponse(Election election, Throwable cause) {
         boolean isUnserved = cause instanceof ReplyException it && it.failureType() == ReplyFailure.NO_HANDLERS;
-        return isUnserved && SteadyClock.nowMs() - election.startMs >= MAX_UNSERVED_MS
+        return isUnserved && !election.hasLostLog() && SteadyClock.nowMs() - election.startMs >= MAX_UNSERVED_MS
                 ? CompareLogs.Result.NOT_LONGER
                 : CompareLogs.Result.refused(Errors.REQUEST_TIMED_OUT);
     }
