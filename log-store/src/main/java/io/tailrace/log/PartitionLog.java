@@ -201,6 +201,14 @@ public final class PartitionLog {
         }
     }
 
+    /**
+     * Returns false if the batch headers around {@code offset} are out of order. A read that finds no batch at that
+     * offset has then met a damaged base offset, and not a gap that compaction has left.
+     */
+    public boolean isInOrderAt(long offset) {
+        return state.guarded(() -> segments().isInOrderAt(offset));
+    }
+
     /** Returns the first record below {@code toExclusive} whose timestamp is at least {@code timestampMs}. */
     public Optional<TimestampedOffset> offsetForTimestamp(long timestampMs, long toExclusive) {
         long end = Math.min(toExclusive, logEndOffset());

@@ -225,7 +225,7 @@ public final class Broker {
                                 scrape,
                                 storage.space(),
                                 clusterPort::conflict,
-                                core.tiering::problems,
+                                core::problems,
                                 metrics.gateway()))
                 .onSuccess(port -> httpPort = port);
     }

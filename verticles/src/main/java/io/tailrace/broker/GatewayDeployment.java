@@ -99,11 +99,12 @@ final class GatewayDeployment {
             Scrape scrape,
             DiskSpace space,
             Supplier<Optional<String>> conflict,
-            Supplier<List<String>> remoteProblems,
+            Supplier<List<String>> logProblems,
             GatewayMetrics gateway) {
         /** Blocks to check the disks. */
-        List<String> problems() {
-            return Stream.concat(space.look().stream(), remoteProblems.get().stream())
+        List<String> problems(Revocations revocations) {
+            return Stream.of(space.look(), logProblems.get(), revocations.problems())
+                    .flatMap(List::stream)
                     .toList();
         }
     }
@@ -159,7 +160,7 @@ final class GatewayDeployment {
                         () -> telling.conflict()
                                 .get()
                                 .map(reason -> Future.<List<String>>failedFuture(new NotReadyException(reason)))
-                                .orElseGet(() -> vertx.executeBlocking(telling::problems, false)),
+                                .orElseGet(() -> vertx.executeBlocking(() -> telling.problems(revocations), false)),
                         telling.gateway()));
         AtomicInteger bound = new AtomicInteger();
         DeploymentOptions options =

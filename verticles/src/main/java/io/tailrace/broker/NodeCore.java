@@ -69,6 +69,8 @@ public final class NodeCore {
     /** How often the node checks for expired transactional ids. */
     private static final long TRANSACTION_EXPIRY_CHECK_MS = 3_600_000;
 
+    private static final int MAX_NAMED_LOGS = 10;
+
     final NodeMetadata metadata;
     final LiveConfig live;
     final Gatekeeper gatekeeper;
@@ -308,6 +310,22 @@ public final class NodeCore {
                 transactionDeps,
                 logs.stream().map(PartitionLogVerticle::context).toList(),
                 backup.markers());
+    }
+
+    /** Returns the problems of the logs and of the remote store, for the readiness check. */
+    List<String> problems() {
+        List<String> problems = new ArrayList<>(tiering.problems());
+        List<String> corrupt = logs.stream()
+                .flatMap(shard -> shard.corruptLogs().stream())
+                .map(Object::toString)
+                .sorted()
+                .toList();
+        if (!corrupt.isEmpty()) {
+            String more = corrupt.size() > MAX_NAMED_LOGS ? " and " + (corrupt.size() - MAX_NAMED_LOGS) + " more" : "";
+            problems.add("these logs are corrupt: "
+                    + String.join(", ", corrupt.subList(0, Math.min(corrupt.size(), MAX_NAMED_LOGS))) + more);
+        }
+        return problems;
     }
 
     private CleanerVerticle cleaner() {

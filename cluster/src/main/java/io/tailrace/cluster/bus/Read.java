@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param fromAnyReplica true if a follower may serve the read, up to its high watermark (KIP-392)
  * @param acceptsDelay true if the reader tolerates an empty response while records are still being loaded, and simply
  *     fetches again, as Kafka's consumers do. Other readers wait longer for the remote store, and then get an error
+ * @param isChecked true if the node itself uses the records. The shard then returns only intact batches, or
+ *     CORRUPT_MESSAGE if the first is damaged, and reports its log as corrupt
  */
 public record Read(
         Isolation isolation,
@@ -31,12 +33,31 @@ public record Read(
         List<Part> parts,
         @Nullable Follower follower,
         boolean fromAnyReplica,
-        boolean acceptsDelay)
+        boolean acceptsDelay,
+        boolean isChecked)
         implements LogRequest<Read.Reply> {
 
     /** Returns a copy of this read for a different list of partitions. */
     public Read of(List<Part> others) {
-        return new Read(isolation, deadlineMs, gate, budget, others, follower, fromAnyReplica, acceptsDelay);
+        return new Read(isolation, deadlineMs, gate, budget, others, follower, fromAnyReplica, acceptsDelay, isChecked);
+    }
+
+    /** Returns a copy of this read whose batches the shard checks. */
+    public Read checked() {
+        return new Read(isolation, deadlineMs, gate, budget, parts, follower, fromAnyReplica, acceptsDelay, true);
+    }
+
+    /** Creates a read whose receiver checks the batches. */
+    public Read(
+            Isolation isolation,
+            long deadlineMs,
+            ReadGate gate,
+            ByteBudget budget,
+            List<Part> parts,
+            @Nullable Follower follower,
+            boolean fromAnyReplica,
+            boolean acceptsDelay) {
+        this(isolation, deadlineMs, gate, budget, parts, follower, fromAnyReplica, acceptsDelay, false);
     }
 
     /** Returns true if the reader is a follower that uses an incremental fetch session. */

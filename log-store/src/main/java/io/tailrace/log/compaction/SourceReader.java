@@ -6,9 +6,8 @@ import io.tailrace.log.disk.DiskFile;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.disk.StorageException.Kind;
 import io.tailrace.log.segment.SegmentFiles;
-import io.tailrace.protocol.record.BatchChecks;
 import io.tailrace.protocol.record.BatchLayout;
-import io.tailrace.protocol.record.BatchVerdict;
+import io.tailrace.protocol.record.IntactBatches;
 import io.tailrace.protocol.record.RecordBatchView;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -16,7 +15,7 @@ import java.nio.file.Path;
 /**
  * Reads one sealed segment for compaction, in chunks of whole batches. It opens its own file descriptor, because the
  * shard may delete or replace the file meanwhile. It checks every CRC, because a rewritten batch gets a new CRC, which
- * would hide any damage.
+ * would hide any damage. It checks the offsets too, because they decide which record of a key survives.
  */
 final class SourceReader implements AutoCloseable {
 
@@ -26,14 +25,18 @@ final class SourceReader implements AutoCloseable {
     private final Path path;
     private final DiskFile file;
     private final long size;
+    private final long endOffset;
     private final RecordBatchView batch = new RecordBatchView();
     private ByteBuffer chunk = ByteBuffer.allocate(0);
     private long position;
+    private long nextOffset;
 
     SourceReader(Disk disk, Path directory, SealedSegment segment) {
         path = directory.resolve(SegmentFiles.name(segment.baseOffset(), SegmentFiles.LOG));
         file = disk.open(path, Disk.OpenMode.READ);
         size = segment.sizeBytes();
+        nextOffset = segment.baseOffset();
+        endOffset = segment.endOffset();
     }
 
     /**
@@ -54,13 +57,17 @@ final class SourceReader implements AutoCloseable {
                 throw corrupt("invalid batch header");
             }
         }
-        do {
-            BatchVerdict verdict = BatchChecks.integrity(batch);
-            if (verdict != BatchVerdict.VALID) {
-                throw corrupt(verdict.message() + " in the batch");
-            }
-        } while (batch.next());
-        chunk.limit(batch.nextPosition());
+        boolean overlaps = batch.baseOffset() < nextOffset;
+        int wholeBytes = batch.nextPosition();
+        while (batch.next()) {
+            wholeBytes = batch.nextPosition();
+        }
+        IntactBatches intact = IntactBatches.of(chunk.limit(wholeBytes), nextOffset, endOffset);
+        if (intact.isDamaged() || overlaps) {
+            position += intact.isDamaged() ? intact.sizeBytes() : 0;
+            throw corrupt(intact.isDamaged() ? intact.damage() : "offsets are out of order");
+        }
+        nextOffset = intact.nextOffset();
         position += chunk.limit();
         return chunk;
     }

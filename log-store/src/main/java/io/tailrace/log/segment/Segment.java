@@ -219,6 +219,27 @@ public final class Segment {
         return (known < 0 ? positionOf(offset) : known) < sizeBytes;
     }
 
+    /**
+     * Returns true if the batch headers around {@code offset} have rising offsets within this segment's range.
+     *
+     * @param upperBound the offset at which this segment ends
+     */
+    boolean isInOrderAt(long offset, long upperBound) {
+        int entry = offset < baseOffset ? -1 : offsets.floorOffset(offset - 1);
+        BatchCursor cursor = resources.cursor();
+        cursor.start(log, entry < 0 ? 0 : offsets.positionAt(entry), sizeBytes);
+        long expected = baseOffset;
+        // A base offset that is too high shows only in the batch after it.
+        for (int above = 0; above < 2 && cursor.next(); above += expected > offset ? 1 : 0) {
+            RecordBatchView batch = cursor.batch();
+            if (batch.baseOffset() < expected || batch.baseOffset() >= upperBound || batch.nextOffset() > upperBound) {
+                return false;
+            }
+            expected = batch.nextOffset();
+        }
+        return true;
+    }
+
     /** Runs a search. If the indexes turn out to be wrong, rebuilds them and searches again. */
     private <T> T withIndexRepair(Supplier<T> search) {
         try {

@@ -376,6 +376,21 @@ public final class Segments {
         return null;
     }
 
+    /** Checks the order of the batch headers from {@code offset} to the next batch that a read would return. */
+    public boolean isInOrderAt(long offset) {
+        for (int i = Math.max(0, floor(offset)); i < segments.size(); i++) {
+            Segment segment = segments.get(i);
+            boolean hasNext = segment.hasBatchAbove(offset); // repairs a wrong index, so it comes first
+            if (!segment.isInOrderAt(offset, upperBound(i))) {
+                return false;
+            }
+            if (hasNext) {
+                break;
+            }
+        }
+        return true;
+    }
+
     /** Removes the aborted transactions with markers at or above {@code offset}, before they are added again. */
     public void forgetAbortedFrom(long offset) {
         for (int i = Math.max(0, floor(offset)); i < segments.size(); i++) {

@@ -251,6 +251,22 @@ class CompactionTest {
         assertThat(log.read(0, SegmentFiles.LOG)).isEqualTo(bytes);
     }
 
+    /** The CRC does not cover the base offset. With a higher one, an old value would replace a newer one. */
+    @Test
+    void refusesABatchWithADamagedBaseOffset() {
+        log.append(Batches.plain(3));
+        log.append(Batches.plain(3));
+        log.roll();
+        ByteBuffer bytes = log.read(0, SegmentFiles.LOG);
+        bytes.put(7, (byte) 2);
+        log.write(0, SegmentFiles.LOG, bytes.duplicate());
+
+        assertThatThrownBy(() -> log.clean(map, NOW, STEP))
+                .isInstanceOf(StorageException.class)
+                .hasMessageContaining("out of order");
+        assertThat(log.read(0, SegmentFiles.LOG)).isEqualTo(bytes);
+    }
+
     @Test
     void aDroppedTaskLeavesNothingBehind() {
         log.append(Batches.plain(3));

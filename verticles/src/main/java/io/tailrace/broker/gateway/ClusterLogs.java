@@ -165,8 +165,8 @@ public final class ClusterLogs implements LogShards {
     private Future<Read.Reply> read(int leader, PartitionKey partition, Read read) {
         Read.Part part = read.parts().get(0);
         long waitMs = Math.max(0, read.deadlineMs() - SteadyClock.nowMs());
-        NodeCall.ReadAt call =
-                new NodeCall.ReadAt(partition, part.fetchOffset(), part.lastFetchedEpoch(), part.maxBytes(), waitMs);
+        NodeCall.ReadAt call = new NodeCall.ReadAt(
+                partition, part.fetchOffset(), part.lastFetchedEpoch(), part.maxBytes(), waitMs, read.isChecked());
         return ask(leader, partition, call, waitMs)
                 .map(answer -> answer instanceof NodeCall.Found it ? result(it) : lost())
                 .otherwise(gone -> lost())

@@ -38,6 +38,7 @@ public final class HostedCoordinator<Q, A, F> {
     private static final long APPEND_TIMEOUT_MS = 5_000;
 
     private static final long WARNING_INTERVAL_MS = 10_000;
+    private static final long CORRUPT_RELOAD_MS = 30_000;
 
     /**
      * The callbacks of a waiting request.
@@ -219,6 +220,10 @@ public final class HostedCoordinator<Q, A, F> {
                         entries -> feed(new CoordinatorEvent.Replayed<>(load.loadId(), entries)))
                 .load()
                 .onSuccess(error -> {
+                    if (error == Errors.CORRUPT_MESSAGE) {
+                        onCorrupt(load);
+                        return;
+                    }
                     if (error != Errors.NONE) {
                         LOG.debug("{} could not be loaded: {}", partition.topicPartition(), error);
                     }
@@ -230,6 +235,18 @@ public final class HostedCoordinator<Q, A, F> {
                         onActive.accept(this);
                     }
                 });
+    }
+
+    /** Delays the next attempt, which would read the whole log again. An election does not wait for it. */
+    private void onCorrupt(CoordinatorEffect.Load<A> load) {
+        LOG.error(
+                "{} is corrupt; its coordinator serves no requests until an intact replica leads",
+                partition.topicPartition());
+        dependencies
+                .vertx()
+                .setTimer(
+                        CORRUPT_RELOAD_MS,
+                        due -> feed(new CoordinatorEvent.LoadFailed<>(load.loadId(), Errors.CORRUPT_MESSAGE)));
     }
 
     private void wakeAt(long atMs) {

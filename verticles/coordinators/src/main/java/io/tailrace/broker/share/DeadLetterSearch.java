@@ -80,7 +80,7 @@ final class DeadLetterSearch {
                 new ReadGate(1),
                 new ByteBudget(READ_BYTES),
                 List.of(new Read.Part(letters, from, READ_BYTES, -1, -1)));
-        return log.ask(letters, read, Optional.empty()).compose(reply -> {
+        return log.ask(letters, read.checked(), Optional.empty()).compose(reply -> {
             Read.Result found = reply.results().get(0);
             if (found.error() != Errors.NONE) {
                 found.records().release();

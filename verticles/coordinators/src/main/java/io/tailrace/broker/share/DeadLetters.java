@@ -208,34 +208,36 @@ final class DeadLetters {
                 new ReadGate(0),
                 new ByteBudget(READ_BYTES),
                 List.of(new Read.Part(partition, from, READ_BYTES, -1, -1)));
-        return services.bus().ask(services.bus().shardOf(partition), read).compose(reply -> {
-            Read.Result found = reply.results().get(0);
-            if (found.logStartOffset() > from) {
-                // Retention has deleted the records.
-                found.records().release();
-                share.logStartsAt(found.logStartOffset());
-                return Future.succeededFuture();
-            }
-            if (found.error() != Errors.NONE || found.records().isEmpty()) {
-                found.records().release();
-                return Future.failedFuture("cannot read the source record: " + found.error());
-            }
-            DeadLetterRecords records = records();
-            int atOnce = maxLetters;
-            return services.context()
-                    .executeBlocking(() -> records.letters(found, due, atOnce), false)
-                    .onComplete(any -> found.records().release())
-                    .compose(letters -> {
-                        Batch next = new Batch(topic.partition(to), letters.records(), due, letters.upTo());
-                        if (next.letters.isEmpty()) {
-                            // Compaction has removed the records.
-                            finishArchiving(next);
-                            return Future.succeededFuture();
-                        }
-                        batch = next;
-                        return write(next);
-                    });
-        });
+        return services.bus()
+                .ask(services.bus().shardOf(partition), read.checked())
+                .compose(reply -> {
+                    Read.Result found = reply.results().get(0);
+                    if (found.logStartOffset() > from) {
+                        // Retention has deleted the records.
+                        found.records().release();
+                        share.logStartsAt(found.logStartOffset());
+                        return Future.succeededFuture();
+                    }
+                    if (found.error() != Errors.NONE || found.records().isEmpty()) {
+                        found.records().release();
+                        return Future.failedFuture("cannot read the source record: " + found.error());
+                    }
+                    DeadLetterRecords records = records();
+                    int atOnce = maxLetters;
+                    return services.context()
+                            .executeBlocking(() -> records.letters(found, due, atOnce), false)
+                            .onComplete(any -> found.records().release())
+                            .compose(letters -> {
+                                Batch next = new Batch(topic.partition(to), letters.records(), due, letters.upTo());
+                                if (next.letters.isEmpty()) {
+                                    // Compaction has removed the records.
+                                    finishArchiving(next);
+                                    return Future.succeededFuture();
+                                }
+                                batch = next;
+                                return write(next);
+                            });
+                });
     }
 
     private Future<Void> write(Batch open) {

@@ -146,6 +146,10 @@ final class TestNode implements AutoCloseable {
                 id, incarnation, bus, controller, transport, replicaLagMaxMs, recopyBytesPerSecond);
     }
 
+    Bus bus() {
+        return bus;
+    }
+
     Vertx vertx() {
         return vertx;
     }

@@ -5,6 +5,7 @@ import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.PendingAnswers;
 import io.tailrace.cluster.bus.FindCleanable;
 import io.tailrace.cluster.bus.FindCleanable.Candidate;
+import io.tailrace.cluster.bus.FoundCorrupt;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.SwapInCleaned;
 import io.tailrace.log.compaction.CompactionPlan;
@@ -171,6 +172,11 @@ public final class CleanerVerticle extends VerticleBase {
                     failed);
             backOff();
         } else {
+            if (failed.kind() == StorageException.Kind.CORRUPT) {
+                pending.await(bus.ask(bus.shardOf(partition), new FoundCorrupt(partition)))
+                        .onFailure(
+                                lost -> LOG.warn("{}: could not notify the shard", partition.topicPartition(), lost));
+            }
             markUncleanable(partition, failed);
         }
     }

@@ -10,8 +10,11 @@ import io.tailrace.log.PartitionLog;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,11 +38,17 @@ final class FailureReports {
     private final ControllerClient controller;
     private final int nodeId;
     private boolean inFlight;
+    private volatile Set<TopicPartition> corrupt = Set.of();
 
     FailureReports(Context shard, ControllerClient controller, int nodeId) {
         this.shard = shard;
         this.controller = controller;
         this.nodeId = nodeId;
+    }
+
+    /** Returns the partitions whose logs were corrupt at the last check. Any thread may call this. */
+    Set<TopicPartition> corrupt() {
+        return corrupt;
     }
 
     /** Checks for failed replicas, and reports them if there are any. */
@@ -50,9 +59,13 @@ final class FailureReports {
             return;
         }
         List<FailedReplica> failed = new ArrayList<>();
+        Set<TopicPartition> corruptNow = new HashSet<>();
         for (PartitionLog log : partitions.shardLog().partitions()) {
             if (!log.isOnline()) { // keep this loop cheap: there may be tens of thousands of logs
                 HostedPartition hosted = partitions.hosted(Housekeeping.key(log));
+                if (log.isCorrupt()) {
+                    corruptNow.add(log.topicPartition());
+                }
                 // A log that is offline only until the disk has space is reported as readable. It then stays the leader
                 // if no other replica can take over. Otherwise the partition would stay without a leader, because no
                 // election is triggered when space becomes free.
@@ -65,6 +78,7 @@ final class FailureReports {
             }
             noteCorruptMarker(hosted);
             if (hosted.isCorrupt()) {
+                corruptNow.add(hosted.key().topicPartition());
                 add(failed, hosted.key(), true, true, partitions);
             } else if (!hosted.log().hasRoomForCopies(nowMs) && partitions.isInSyncWithOthers(hosted.key())) {
                 // Report a replica whose disk is too full to replicate, so that it leaves the ISR and producers do not
@@ -77,6 +91,15 @@ final class FailureReports {
             // replica can take over, because a later attempt to open the log may succeed.
             add(failed, HostedPartitions.key(unopened), true, false, partitions);
         }
+        for (TopicPartition partition : corruptNow) {
+            if (!corrupt.contains(partition)) {
+                LOG.error(
+                        "{}: the log is corrupt. It is copied again if another replica is complete; otherwise see"
+                                + " \"Failed disks and corrupt logs\" in docs/operations.md",
+                        partition);
+            }
+        }
+        corrupt = corruptNow;
         if (failed.isEmpty()) {
             return;
         }

@@ -42,6 +42,8 @@ import io.vertx.core.VerticleBase;
 import io.vertx.core.eventbus.MessageConsumer;
 import java.util.ArrayDeque;
 import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -114,6 +116,11 @@ public final class PartitionLogVerticle extends VerticleBase {
     /** The context of the shard's thread, for other verticles that run there; null before the start. */
     public Context context() {
         return context;
+    }
+
+    /** Returns the partitions whose logs are known to be corrupt. Any thread may call this after the start. */
+    public Set<TopicPartition> corruptLogs() {
+        return failures.corrupt();
     }
 
     @Override

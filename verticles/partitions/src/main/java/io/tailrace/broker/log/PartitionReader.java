@@ -274,15 +274,22 @@ final class PartitionReader {
         LogRead found = remote == null
                 ? partition.log().read(part.fetchOffset(), granted, end, first)
                 : remote.read(part.fetchOffset(), granted, end, first);
+        // A disk failure must not be reported as OFFSET_OUT_OF_RANGE, because the consumer would reset its position
+        // and might skip records.
+        Errors error = found instanceof LogRead.OutOfRange ? Errors.OFFSET_OUT_OF_RANGE : Errors.KAFKA_STORAGE_ERROR;
+        // Unless the read is the first, it may be empty merely because the response is full.
+        if ((request.isChecked() || request.follower() != null)
+                && found instanceof LogRead.Records unchecked
+                && (first || !unchecked.isEmpty())) {
+            found = CheckedReads.check(partition, request, part.fetchOffset(), unchecked, remote == null);
+            error = request.isChecked() ? Errors.CORRUPT_MESSAGE : error;
+        }
         if (!(found instanceof LogRead.Records records)) {
             budget.giveBack(granted);
             if (first) {
                 budget.releaseFirst();
             }
-            // A disk failure must not be reported as OFFSET_OUT_OF_RANGE, because the consumer would reset its position
-            // and might skip records.
-            return Read.Result.refused(
-                    found instanceof LogRead.OutOfRange ? Errors.OFFSET_OUT_OF_RANGE : Errors.KAFKA_STORAGE_ERROR);
+            return Read.Result.refused(error);
         }
         boolean isCopy = isolation == Isolation.LOG_END && !records.isEmpty();
         budget.giveBack((long) granted
@@ -311,7 +318,7 @@ final class PartitionReader {
         }
         return new Read.Result(
                 Errors.NONE,
-                smallReads.copyIfSmall(records),
+                request.isChecked() ? records : smallReads.copyIfSmall(records),
                 highWatermark,
                 lastStableOffset,
                 partition.startOffset(request),

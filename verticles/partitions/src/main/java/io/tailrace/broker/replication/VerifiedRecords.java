@@ -8,9 +8,7 @@ import io.tailrace.cluster.bus.ReplicaMessage;
 import io.tailrace.log.LogRead;
 import io.tailrace.log.LogSlice;
 import io.tailrace.log.disk.StorageException;
-import io.tailrace.protocol.record.BatchChecks;
-import io.tailrace.protocol.record.BatchVerdict;
-import io.tailrace.protocol.record.RecordBatchView;
+import io.tailrace.protocol.record.IntactBatches;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The records of one response to a follower, in memory. Every batch is checked against its CRC, so that corruption
+ * The records of one response to a follower, in memory. Every batch is checked, so that corruption
  * does not spread to other replicas.
  */
 final class VerifiedRecords {
@@ -51,10 +49,9 @@ final class VerifiedRecords {
     }
 
     VerifiedRecords load() {
-        RecordBatchView view = new RecordBatchView();
         for (int i = 0; i < results.size(); i++) {
             LogRead.Records records = results.get(i).records();
-            loaded.add(records.isEmpty() ? NO_RECORDS : load(i, records, view));
+            loaded.add(records.isEmpty() ? NO_RECORDS : load(i, records));
         }
         return this;
     }
@@ -69,7 +66,7 @@ final class VerifiedRecords {
         releases.forEach(Runnable::run);
     }
 
-    private @Nullable ByteBuffer load(int index, LogRead.Records records, RecordBatchView view) {
+    private @Nullable ByteBuffer load(int index, LogRead.Records records) {
         ReplicaMessage.Part part = parts.get(index);
         ByteBuffer bytes = inMemory(records);
         try {
@@ -82,18 +79,15 @@ final class VerifiedRecords {
                     unreadable);
             return null;
         }
-        view.over(bytes);
-        while (view.next()) {
-            BatchVerdict verdict = BatchChecks.integrity(view);
-            if (verdict != BatchVerdict.VALID) {
-                LOG.error(
-                        "topicId={} partition={}: corrupt at or after offset {}: {}",
-                        part.topicId(),
-                        part.partition(),
-                        records.baseOffset(),
-                        verdict.message());
-                return null;
-            }
+        IntactBatches intact = IntactBatches.of(bytes, records.baseOffset(), records.endOffset());
+        if (intact.isDamaged()) {
+            LOG.error(
+                    "topicId={} partition={}: corrupt at or after offset {}: {}",
+                    part.topicId(),
+                    part.partition(),
+                    intact.nextOffset(),
+                    intact.damage());
+            return null;
         }
         return bytes;
     }

@@ -3,9 +3,8 @@ package io.tailrace.broker.schemas;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.bus.LogReplay;
 import io.tailrace.gateway.wire.Committed;
-import io.tailrace.log.LogRead;
 import io.tailrace.log.append.DecompressionLimits;
 import io.tailrace.protocol.record.RecordBatchView;
 import io.tailrace.schemas.registry.RecordReplay;
@@ -16,7 +15,6 @@ import io.tailrace.schemas.registry.RegistryState;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
@@ -58,28 +56,24 @@ final class SchemaBatches {
     }
 
     /**
-     * Applies the committed records of a read, and releases it. Reads files, so it runs on a worker.
+     * Applies the committed records of a part of the log. Runs on a worker.
      *
-     * @return the offset after the last batch
      * @throws RegistryException if the state grows beyond {@code maxBytes}
      */
-    static long apply(Read.Result read, long fromOffset, RegistryState state, long maxBytes) {
-        Committed committed = new Committed(Objects.requireNonNullElse(read.aborted(), List.of()));
-        long next = fromOffset;
-        RecordBatchView batch = new RecordBatchView().over(copy(read.records()));
+    static void apply(LogReplay.Part part, RegistryState state, long maxBytes) {
+        Committed committed = new Committed(part.aborted());
+        RecordBatchView batch = new RecordBatchView().over(part.batches());
         while (batch.next()) {
             if (!committed.hides(MemoryRecords.readableRecords(batch.slice()).firstBatch())) {
                 try (var records = DecompressionLimits.DEFAULT.records(batch)) {
                     records.forEachRemaining(record -> {
-                        if (record.offset() >= fromOffset && record.hasKey()) {
+                        if (record.offset() >= part.fromOffset() && record.hasKey()) {
                             apply(record, state, maxBytes);
                         }
                     });
                 }
             }
-            next = batch.nextOffset();
         }
-        return next;
     }
 
     private static void apply(Record record, RegistryState state, long maxBytes) {
@@ -95,16 +89,6 @@ final class SchemaBatches {
                     "the schema registry skips a malformed record; offset={}: {}",
                     record.offset(),
                     malformed.getMessage());
-        }
-    }
-
-    private static ByteBuffer copy(LogRead.Records records) {
-        try {
-            ByteBuffer bytes = ByteBuffer.allocate(records.sizeBytes());
-            records.slices().forEach(slice -> slice.copyTo(bytes));
-            return bytes.flip();
-        } finally {
-            records.release();
         }
     }
 }

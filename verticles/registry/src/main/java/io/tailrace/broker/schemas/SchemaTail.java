@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.schemas;
 
-import io.tailrace.cluster.bus.ByteBudget;
-import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.LogReplay;
+import io.tailrace.cluster.bus.LogReplay.ReplayException;
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.bus.Read;
-import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.protocol.time.SteadyClock;
 import io.tailrace.schemas.registry.RegistryError;
 import io.tailrace.schemas.registry.RegistryException;
@@ -17,7 +15,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,17 +29,15 @@ final class SchemaTail {
 
     private static final Logger LOG = LoggerFactory.getLogger(SchemaTail.class);
 
-    private static final int READ_BYTES = 1 << 20;
-    private static final long READ_WAIT_MS = 60_000;
     private static final long FIRST_PAUSE_MS = 20;
     private static final long LAST_PAUSE_MS = 1_000;
-    private static final int ANY_EPOCH = -1;
 
     private record Waiter(long offset, Promise<Void> reached) {}
 
     private final RegistryDependencies deps;
     private final PartitionKey partition;
     private final long maxBytes;
+    private final LogReplay replay;
     private final Set<Waiter> waiters = new HashSet<>();
     private volatile RegistryState state = new RegistryState();
     private volatile boolean isLoaded;
@@ -57,6 +52,7 @@ final class SchemaTail {
         this.deps = deps;
         this.partition = partition;
         this.maxBytes = maxBytes;
+        this.replay = LogReplay.committed(partition);
     }
 
     PartitionKey partition() {
@@ -102,65 +98,34 @@ final class SchemaTail {
         if (end != null) {
             return;
         }
-        Read read = new Read(
-                Isolation.READ_COMMITTED,
-                isLoaded ? SteadyClock.nowMs() + READ_WAIT_MS : 0,
-                new ReadGate(1),
-                new ByteBudget(READ_BYTES),
-                List.of(new Read.Part(partition, offset, READ_BYTES, ANY_EPOCH, ANY_EPOCH)));
-        (isLoaded ? Future.succeededFuture(0L) : offset(ListOffsetsRequest.LATEST_TIMESTAMP))
-                .compose(endOffset -> deps.logs()
-                        .ask(partition, read)
-                        .compose(reply -> take(reply.results().getFirst()))
-                        .map(endOffset))
+        RegistryState target = state;
+        deps.logs()
+                .ask(partition, replay.nextRequest(SteadyClock.nowMs()))
+                .compose(reply -> deps.vertx()
+                        .executeBlocking(
+                                () -> {
+                                    replay.onReply(reply, part -> SchemaBatches.apply(part, target, maxBytes));
+                                    return replay.offset();
+                                },
+                                false))
                 .onSuccess(this::proceed)
                 .onFailure(this::retry);
     }
 
-    private Future<Long> offset(long timestamp) {
-        return deps.offset(partition, timestamp)
-                .compose(found -> found.error() == Errors.NONE
-                        ? Future.succeededFuture(found.offset())
-                        : Future.failedFuture(found.error().name()));
-    }
-
-    private Future<Void> take(Read.Result read) {
-        if (read.error() == Errors.NONE && !read.records().isEmpty()) {
-            long from = offset;
-            RegistryState target = state;
-            return deps.vertx()
-                    .executeBlocking(() -> SchemaBatches.apply(read, from, target, maxBytes), false)
-                    .onSuccess(next -> offset = next)
-                    .mapEmpty();
-        }
-        read.records().release();
-        if (read.error() == Errors.OFFSET_OUT_OF_RANGE) {
-            return offset(ListOffsetsRequest.EARLIEST_TIMESTAMP).compose(this::reload);
-        }
-        if (read.error() != Errors.NONE) {
-            return Future.failedFuture(read.error().name());
-        }
-        offset = Math.max(offset, read.lastStableOffset()); // compaction may have removed the last records
-        return Future.succeededFuture();
-    }
-
-    /**
-     * Discards the state and restarts at {@code startOffset}, after a read was out of range. That happens if the log
-     * has lost records, or begins after offset 0.
-     */
-    private Future<Void> reload(long startOffset) {
-        if (offset > 0) {
-            LOG.warn("{} no longer has offset {}; the schema registry loads it again", RegistryRecord.TOPIC, offset);
-        }
+    /** Discards the state, because the log has lost records and the replay starts over. */
+    private void reload() {
+        LOG.warn("{} no longer has offset {}; the schema registry loads it again", RegistryRecord.TOPIC, offset);
         isLoaded = false;
         state = new RegistryState();
-        offset = startOffset;
-        return Future.failedFuture("the log begins at offset " + startOffset);
+        offset = 0;
     }
 
-    private void proceed(long endOffset) {
-        pauseMs = FIRST_PAUSE_MS;
-        if (end == null && (isLoaded || offset >= endOffset)) {
+    private void proceed(long nextOffset) {
+        if (nextOffset > offset || replay.isLoaded()) {
+            pauseMs = FIRST_PAUSE_MS;
+        }
+        offset = nextOffset;
+        if (end == null && (isLoaded || replay.isLoaded())) {
             isLoaded = true;
             waiters.stream().filter(it -> it.offset() <= offset).toList().forEach(it -> it.reached()
                     .tryComplete());
@@ -176,6 +141,9 @@ final class SchemaTail {
             LOG.error("the schema registry has stopped: {}", tooLarge.getMessage());
             stop(tooLarge);
             return;
+        }
+        if (failure instanceof ReplayException it && it.error() == Errors.OFFSET_OUT_OF_RANGE) {
+            reload();
         }
         if (pauseMs < LAST_PAUSE_MS && 2 * pauseMs >= LAST_PAUSE_MS) {
             LOG.warn("the schema registry cannot read {}, and retries: {}", RegistryRecord.TOPIC, failure.toString());

@@ -24,8 +24,10 @@ public sealed interface NodeCall {
      * @param lastFetchedEpoch see {@link Read.Part}
      * @param maxBytes the first batch may exceed this limit
      * @param waitMs how long to wait if there is no record
+     * @param isChecked see {@link Read}; earlier releases ignore it
      */
-    record ReadAt(PartitionKey partition, long offset, int lastFetchedEpoch, int maxBytes, long waitMs)
+    record ReadAt(
+            PartitionKey partition, long offset, int lastFetchedEpoch, int maxBytes, long waitMs, boolean isChecked)
             implements NodeCall {}
 
     /**

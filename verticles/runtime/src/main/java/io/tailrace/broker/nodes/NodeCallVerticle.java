@@ -140,7 +140,7 @@ public final class NodeCallVerticle extends VerticleBase {
                 new ByteBudget(maxBytes),
                 List.of(part));
         waiting.put(gate, call);
-        return bus.ask(bus.shardOf(call.partition()), read)
+        return bus.ask(bus.shardOf(call.partition()), call.isChecked() ? read.checked() : read)
                 .onComplete(done -> waiting.remove(gate))
                 .map(reply -> found(reply.results().get(0)));
     }

@@ -4,7 +4,6 @@ package io.tailrace.gateway.log;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
-import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.gateway.session.Position;
@@ -353,7 +352,7 @@ public final class KeyIndexes {
             int epoch = leaderEpoch();
             Position at = nextRead();
             return context.succeededFuture()
-                    .compose(now -> LogReads.ask(logs, partition, at, new ReadGate(1), 0, READ_BYTES))
+                    .compose(now -> LogReads.askChecked(logs, partition, at, READ_BYTES))
                     .map(result -> apply(at, epoch, result))
                     .onSuccess(this::onRead)
                     .onFailure(failure -> {

@@ -27,6 +27,7 @@ import io.tailrace.gateway.wire.View;
 import io.tailrace.log.LogRead;
 import io.tailrace.log.LogSlice;
 import io.tailrace.log.keys.KeyQuery;
+import io.tailrace.protocol.record.IntactBatches;
 import io.vertx.core.Future;
 import io.vertx.core.WorkerExecutor;
 import io.vertx.core.buffer.Buffer;
@@ -40,6 +41,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.jspecify.annotations.Nullable;
@@ -158,6 +160,7 @@ public final class LogReads {
                             ? decodeTogether(partition, group, result)
                             : Future.succeededFuture(atItsPlace(group, none));
                 })
+                .onFailure(failure -> reportDamage(logs, partition, first.from(), failure))
                 .otherwise(failure -> atItsPlace(group, unavailable(partition, failure)));
     }
 
@@ -237,9 +240,31 @@ public final class LogReads {
     /** Reads the log once. The caller must release the result's records. */
     static Future<Read.Result> ask(
             LogShards logs, PartitionKey partition, Position position, ReadGate gate, long deadlineMs, int maxBytes) {
+        return logs.ask(partition, read(partition, position, gate, deadlineMs, maxBytes))
+                .map(reply -> reply.results().get(0));
+    }
+
+    /** Reads the available records, which the leader checks first. The caller must release them. */
+    static Future<Read.Result> askChecked(LogShards logs, PartitionKey partition, Position position, int maxBytes) {
+        return logs.ask(
+                        partition,
+                        read(partition, position, new ReadGate(1), 0, maxBytes).checked())
+                .map(reply -> reply.results().get(0));
+    }
+
+    private static Read read(PartitionKey partition, Position position, ReadGate gate, long deadlineMs, int maxBytes) {
         Read.Part part = new Read.Part(partition, position.offset(), maxBytes, NO_LEADER_EPOCH, position.leaderEpoch());
-        Read read = new Read(Isolation.READ_COMMITTED, deadlineMs, gate, new ByteBudget(maxBytes), List.of(part));
-        return logs.ask(partition, read).map(reply -> reply.results().get(0));
+        return new Read(Isolation.READ_COMMITTED, deadlineMs, gate, new ByteBudget(maxBytes), List.of(part));
+    }
+
+    /** If a read has failed at a damaged batch, has the leader check that batch, so that an intact replica takes over. */
+    static void reportDamage(LogShards logs, PartitionKey partition, Position position, Throwable failure) {
+        if (failure instanceof CorruptRecordException) {
+            askChecked(logs, partition, position, SHARED_BYTES)
+                    .onComplete(
+                            result -> result.records().release(),
+                            lost -> LOG.warn("{}: could not report damage", partition.topicPartition(), lost));
+        }
     }
 
     /**
@@ -276,9 +301,11 @@ public final class LogReads {
     }
 
     /**
-     * Copies the records' bytes to the heap, and releases the records.
+     * Copies the records' bytes to the heap, and releases the records. The copy ends before a damaged batch, because
+     * HTTP clients get decoded records and cannot check them.
      *
      * @param target a buffer with room for the records, or null to allocate one
+     * @throws CorruptRecordException if the first batch is damaged
      */
     static ByteBuffer copyAndRelease(LogRead.Records records, @Nullable ByteBuffer target) {
         try {
@@ -290,7 +317,11 @@ public final class LogReads {
             for (LogSlice slice : records.slices()) {
                 slice.copyTo(copy);
             }
-            return copy.flip();
+            IntactBatches intact = IntactBatches.of(copy.flip(), 0, Long.MAX_VALUE);
+            if (intact.isDamaged() && intact.sizeBytes() == 0) {
+                throw new CorruptRecordException("offset " + records.baseOffset() + ": " + intact.damage());
+            }
+            return copy.limit(intact.sizeBytes());
         } finally {
             records.release();
         }

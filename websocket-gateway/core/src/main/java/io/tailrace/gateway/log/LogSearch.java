@@ -407,6 +407,7 @@ public final class LogSearch {
                 return LogReads.ask(logs, partition, at, new ReadGate(1), 0, maxBytes)
                         .compose(result -> take(result, held))
                         .otherwise(failure -> {
+                            LogReads.reportDamage(logs, partition, at, failure);
                             lost = true;
                             return null;
                         })

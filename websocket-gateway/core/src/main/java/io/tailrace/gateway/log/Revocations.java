@@ -3,23 +3,21 @@ package io.tailrace.gateway.log;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tailrace.cluster.bus.LogReplay;
+import io.tailrace.cluster.bus.LogReplay.ReplayException;
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.bus.Read;
-import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Token;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.kafka.KafkaApis;
 import io.tailrace.gateway.session.NewRecord;
-import io.tailrace.gateway.session.Position;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.json.JsonObject;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,7 +32,6 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
-import org.apache.kafka.common.record.internal.RecordBatch;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,9 +55,12 @@ public final class Revocations {
     private static final long MAX_USERS = Math.clamp(Runtime.getRuntime().maxMemory() / 4096, 10_000, 1_000_000);
 
     private static final long PURGE_MS = 60_000;
-    private static final long READ_WAIT_MS = 30_000;
-    private static final int READ_BYTES = 1 << 18;
+    private static final int CREATE_TIMEOUT_MS = 30_000;
     private static final long RETRY_MS = 250;
+
+    /** Loading counts as a problem after this many failures, which is more than an election causes. */
+    private static final int QUIET_FAILURES = 20;
+
     private static final int WRITE_ATTEMPTS = 40;
     private static final short CREATE_TOPICS_VERSION = 7;
     private static final int MAX_REPLICAS = 3;
@@ -77,6 +77,8 @@ public final class Revocations {
     private final AtomicBoolean isFollowing = new AtomicBoolean();
     private volatile boolean isLoaded;
     private volatile boolean closed;
+    private volatile List<String> problems = List.of();
+    private int failures;
     private long purgedMs;
 
     /** @param node the identity that creates the topic */
@@ -93,10 +95,15 @@ public final class Revocations {
 
     /**
      * Returns true once this node has read all revocations that were written before it started. It must not accept
-     * tokens until then.
+     * tokens until then, nor while damage in the log hides a later revocation.
      */
     public boolean isLoaded() {
         return isLoaded;
+    }
+
+    /** Returns why the revocations cannot be loaded, or nothing. */
+    public List<String> problems() {
+        return problems;
     }
 
     public boolean isRevoked(Token token) {
@@ -118,16 +125,17 @@ public final class Revocations {
 
     /**
      * Revokes all tokens that {@code maker} has issued so far for the end user {@code name}. Completes on the caller's
-     * context when that is durable.
+     * context when that is durable, {@link #isRevoked} says so on this node, and the listeners have run.
      */
     public Future<Void> revoke(String maker, String name) {
         long nowMs = System.currentTimeMillis();
         byte[] value = JsonObject.of("issuer", maker, "name", name, "at", nowMs)
                 .toBuffer()
                 .getBytes();
-        return write(new NewRecord(0, null, value, List.of()), WRITE_ATTEMPTS).onSuccess(durable -> {
+        return write(new NewRecord(0, null, value, List.of()), WRITE_ATTEMPTS).map(durable -> {
             revokedAtMs.merge(new User(maker, name), nowMs, Math::max);
             listeners.forEach(Runnable::run);
+            return durable;
         });
     }
 
@@ -175,7 +183,7 @@ public final class Revocations {
                         .add(new CreateTopicsRequestData.CreatableTopicConfig()
                                 .setName(key)
                                 .setValue(value)));
-        CreateTopicsRequestData request = new CreateTopicsRequestData().setTimeoutMs((int) READ_WAIT_MS);
+        CreateTopicsRequestData request = new CreateTopicsRequestData().setTimeoutMs(CREATE_TIMEOUT_MS);
         request.topics().add(topic);
         return admin.apply(request)
                 .map(response -> "cannot create " + Token.REVOCATIONS_TOPIC + ": "
@@ -193,58 +201,78 @@ public final class Revocations {
     private void follow() {
         TopicImage topic = topic();
         if (topic != null && !closed && isFollowing.compareAndSet(false, true)) {
-            context.runOnContext(here -> read(PartitionKey.of(topic, 0), Position.at(0)));
+            PartitionKey partition = PartitionKey.of(topic, 0);
+            context.runOnContext(here -> read(partition, LogReplay.committed(partition)));
         }
     }
 
-    private void read(PartitionKey partition, Position at) {
+    private void read(PartitionKey partition, LogReplay replay) {
         if (closed || partition.in(metadata.image()).isEmpty()) {
             if (topic() == null) {
-                isLoaded = true;
+                onLoaded();
             }
             isFollowing.set(false);
             follow(); // start following again if the topic has been recreated meanwhile
             return;
         }
-        long deadlineMs = isLoaded ? SteadyClock.nowMs() + READ_WAIT_MS : 0;
-        LogReads.ask(logs, partition, at, new ReadGate(1), deadlineMs, READ_BYTES)
-                .compose(result -> context.executeBlocking(() -> apply(result, at), false))
-                .onSuccess(next -> read(partition, next))
+        logs.ask(partition, replay.nextRequest(SteadyClock.nowMs()))
+                .compose(reply -> context.executeBlocking(
+                        () -> {
+                            replay.onReply(reply, this::apply);
+                            purge();
+                            return replay.isLoaded();
+                        },
+                        false))
+                .onSuccess(isComplete -> {
+                    if (isComplete) {
+                        onLoaded();
+                    }
+                    read(partition, replay);
+                })
                 .onFailure(failure -> {
-                    LOG.debug("cannot read the revocations now", failure);
+                    onFailure(failure);
                     if (!closed) {
-                        context.setTimer(RETRY_MS, due -> read(partition, at));
+                        context.setTimer(RETRY_MS, due -> read(partition, replay));
                     }
                 });
     }
 
-    /**
-     * Applies the revocations that a read of the topic has returned, and returns the position for the next read.
-     * Applying a revocation twice does no harm.
-     */
-    private Position apply(Read.Result result, Position at) {
-        ByteBuffer batches = LogReads.copyAndRelease(result.records());
-        if (result.error() == Errors.OFFSET_OUT_OF_RANGE || result.diverging() != null) {
-            return Position.at(Math.max(0, result.logStartOffset()));
+    private void onLoaded() {
+        if (!problems.isEmpty()) {
+            LOG.info("the revocations are loaded; this node accepts tokens again");
         }
-        result.error().maybeThrow();
-        Position next = at;
-        for (RecordBatch batch : MemoryRecords.readableRecords(batches).batches()) {
-            batch.forEach(this::apply);
-            next = new Position(batch.nextOffset(), batch.partitionLeaderEpoch());
+        isLoaded = true;
+        problems = List.of();
+        failures = 0;
+    }
+
+    private void onFailure(Throwable failure) {
+        LOG.debug("cannot read the revocations now", failure);
+        if (failure instanceof ReplayException it && it.error() == Errors.CORRUPT_MESSAGE) {
+            isLoaded = false;
         }
+        if (!isLoaded && ++failures >= QUIET_FAILURES) {
+            String problem = "tokens are rejected, because " + Token.REVOCATIONS_TOPIC + " cannot be read: "
+                    + failure.getMessage();
+            if (problems.isEmpty()) {
+                LOG.warn("{}", problem);
+            }
+            problems = List.of(problem);
+        }
+    }
+
+    /** Applying a revocation twice does no harm, so a replay that starts over keeps the known ones. */
+    private void apply(LogReplay.Part part) {
+        MemoryRecords.readableRecords(part.batches()).records().forEach(this::apply);
+        listeners.forEach(Runnable::run);
+    }
+
+    private void purge() {
         long nowMs = System.currentTimeMillis();
         if (nowMs - purgedMs > PURGE_MS) {
             purgedMs = nowMs;
             revokedAtMs.values().removeIf(ms -> nowMs - ms > RETENTION_MS);
         }
-        if (next.equals(at) || next.offset() >= result.lastStableOffset()) {
-            isLoaded = true;
-        }
-        if (!next.equals(at)) {
-            listeners.forEach(Runnable::run);
-        }
-        return next;
     }
 
     private void apply(Record record) {

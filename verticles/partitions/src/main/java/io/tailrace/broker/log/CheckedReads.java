@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.log;
+
+import io.tailrace.cluster.bus.Read;
+import io.tailrace.log.LogRead;
+import io.tailrace.log.LogSlice;
+import io.tailrace.protocol.record.IntactBatches;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds damage in the reads of a shard, and marks the log as corrupt, so that an intact replica takes over. The shard
+ * does this itself, because a reader cannot know which replica has served it.
+ */
+final class CheckedReads {
+
+    private static final Logger LOG = LoggerFactory.getLogger(CheckedReads.class);
+
+    private CheckedReads() {}
+
+    /**
+     * Takes ownership of the records. Returns those that the reader may get, or null if damage comes first.
+     *
+     * @param isLocal false if the records come from the remote store
+     */
+    static LogRead.@Nullable Records check(
+            HostedPartition partition, Read request, long offset, LogRead.Records records, boolean isLocal) {
+        boolean isPassedOn = false;
+        try {
+            boolean hasGap = records.isEmpty() || records.baseOffset() > offset;
+            if (hasGap && isLocal && !partition.log().isInOrderAt(offset)) {
+                foundCorrupt(partition, offset, "offsets are out of order");
+                return null;
+            }
+            // The batches for a follower are checked on another thread, by VerifiedRecords.
+            isPassedOn = !request.isChecked() || records.isEmpty();
+            return isPassedOn ? records : copyIntact(partition, offset, records, isLocal);
+        } finally {
+            if (!isPassedOn) {
+                records.release();
+            }
+        }
+    }
+
+    private static LogRead.@Nullable Records copyIntact(
+            HostedPartition partition, long offset, LogRead.Records records, boolean isLocal) {
+        ByteBuffer bytes = ByteBuffer.allocate(records.sizeBytes());
+        records.slices().forEach(slice -> slice.copyTo(bytes));
+        IntactBatches intact = IntactBatches.of(bytes.flip(), offset, records.endOffset());
+        if (intact.isDamaged() && isLocal) {
+            foundCorrupt(partition, intact.nextOffset(), intact.damage());
+        }
+        if (intact.sizeBytes() == 0) {
+            return null;
+        }
+        LogSlice copy = new LogSlice.OfMemory(bytes.limit(intact.sizeBytes()), () -> {});
+        return new LogRead.Records(List.of(copy), intact.sizeBytes(), records.baseOffset(), intact.nextOffset());
+    }
+
+    private static void foundCorrupt(HostedPartition partition, long offset, String damage) {
+        if (!partition.isCorrupt()) {
+            LOG.error("{}: corrupt at or after offset {}: {}", partition.key().topicPartition(), offset, damage);
+            partition.foundCorrupt();
+        }
+    }
+}
