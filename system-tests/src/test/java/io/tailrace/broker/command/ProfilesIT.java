@@ -51,6 +51,23 @@ final class ProfilesIT {
     }
 
     @Test
+    void aProfileStoresAReferenceInsteadOfItsText() {
+        environment.put("PROTOCOL", "PLAINTEXT");
+        environment.put("SECRET", "hush");
+        run("profiles", "set", "b", "-X", "config.providers=env", "-X", "ssl.key.password=${env:SECRET}");
+
+        assertThat(home.resolve("tailrace/profiles/b.properties"))
+                .content()
+                .contains("SECRET}")
+                .doesNotContain("hush");
+        assertThat(run("topics", "create", "resolved", "-P", "b", "-X", "security.protocol=${env:PROTOCOL}"))
+                .singleElement()
+                .asString()
+                .contains(second.address());
+        run("topics", "delete", "resolved", "-P", "b");
+    }
+
+    @Test
     void aProfileOptionWinsOverTheVariable() {
         run("topics", "create", "keep");
         run("topics", "create", "keep", "-P", "b");

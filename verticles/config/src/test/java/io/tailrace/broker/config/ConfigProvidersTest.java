@@ -88,6 +88,19 @@ final class ConfigProvidersTest {
         assertThat(config.warnings()).isEmpty();
     }
 
+    @Test
+    void aContainerListensWhereItsResolvedAddressSays() {
+        BrokerConfig config = new ConfigLoader()
+                .environment(Map.of(
+                        "ADDRESS", "broker:19092",
+                        "TAILRACE_KAFKA_VARIABLES", "true",
+                        "KAFKA_CONFIG_PROVIDERS", "env",
+                        "KAFKA_ADVERTISED_LISTENERS", "PLAINTEXT://${env:ADDRESS}"))
+                .load();
+
+        assertThat(config.listeners().bound()).hasToString("[PLAINTEXT://0.0.0.0:19092]");
+    }
+
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
