@@ -27,9 +27,34 @@ if "%~1"=="start" set "kind=broker"
 if "%~1"=="kafka-server-start" set "kind=broker"
 if "%~1"=="bench" set "kind=bench"
 if "%~1"=="restore" set "kind=restore"
-rem The JVM refuses a maximum heap below the initial heap.
-set "given= %KAFKA_OPTS% %KAFKA_HEAP_OPTS% %TAILRACE_JVM_OPTS%"
+rem Further variables of Kafka's scripts, for commands with Kafka's names: docs/commands.md.
+set "kafka="
+set "logs="
+set "called=%~1 "
+if "%~1"=="kafka-server-stop" goto flags
+if not "%called:~0,6%"=="kafka-" if not "%called:~0,8%"=="connect-" goto flags
+if not defined JAVA_DEBUG_PORT set "JAVA_DEBUG_PORT=5005"
+if not defined DEBUG_SUSPEND_FLAG set "DEBUG_SUSPEND_FLAG=n"
+if not defined JAVA_DEBUG_OPTS set "JAVA_DEBUG_OPTS=-agentlib:jdwp=transport=dt_socket,server=y,suspend=%DEBUG_SUSPEND_FLAG%,address=%JAVA_DEBUG_PORT%"
+if not defined KAFKA_DEBUG set "JAVA_DEBUG_OPTS="
+set kafka=%KAFKA_JVM_PERFORMANCE_OPTS% %KAFKA_GC_LOG_OPTS% %JAVA_DEBUG_OPTS%
+if not "%~1"=="kafka-server-start" goto flags
+if not defined LOG_DIR goto flags
+rem The dot keeps a final backslash from escaping the quote.
+set logs="-Dkafka.logs.dir=%LOG_DIR:"=%\."
+
+:flags
+set "given= %kafka% %KAFKA_OPTS% %KAFKA_HEAP_OPTS% %TAILRACE_JVM_OPTS%"
 set "given=%given:"=%"
+rem The JVM refuses to start if two collectors are selected.
+set "collector="
+set "others=%given:+UseG1GC=%"
+set "others=%others:+UseZGC=%"
+set "others=%others:+UseShenandoahGC=%"
+set "others=%others:+UseParallelGC=%"
+set "others=%others:+UseSerialGC=%"
+if not "%others%"=="%given%" set "collector=-XX:-UseSerialGC -XX:-UseParallelGC"
+rem The JVM refuses a maximum heap below the initial heap.
 set "others=%given:-Xmx=%"
 set "others=%others:MaxHeapSize=%"
 set "begin="
@@ -44,4 +69,4 @@ if defined KAFKA_JMX_OPTS set jmx=-Dtailrace.jmx=true %jmx% %KAFKA_JMX_OPTS%
 
 :java
 rem Java 21 does not know the second flag, and need not.
-"%java%" -XX:+IgnoreUnrecognizedVMOptions --sun-misc-unsafe-memory-access=allow "@%home%\bin\jvm\common" "@%home%\bin\jvm\%kind%" %begin% %jmx% %KAFKA_OPTS% %KAFKA_HEAP_OPTS% %TAILRACE_JVM_OPTS% "-Dtailrace.home=%home%" -jar "%built%\tailrace.jar" %*
+"%java%" -XX:+IgnoreUnrecognizedVMOptions --sun-misc-unsafe-memory-access=allow "@%home%\bin\jvm\common" "@%home%\bin\jvm\%kind%" %begin% %collector% %logs% %jmx% %kafka% %KAFKA_OPTS% %KAFKA_HEAP_OPTS% %TAILRACE_JVM_OPTS% "-Dtailrace.home=%home%" -jar "%built%\tailrace.jar" %*

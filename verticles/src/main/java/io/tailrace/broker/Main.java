@@ -3,6 +3,8 @@ package io.tailrace.broker;
 
 import io.tailrace.broker.command.ClientCommands;
 import io.tailrace.broker.command.Commands;
+import io.tailrace.broker.command.NativeLibraries;
+import io.tailrace.broker.command.ServerLog;
 import io.tailrace.broker.kafkatools.KafkaScripts;
 import java.util.OptionalInt;
 
@@ -15,8 +17,13 @@ public final class Main {
 
     public static void main(String[] args) {
         String[] words = KafkaScripts.translate(args);
+        boolean isNode = words.length > 0 && words[0].equals("start");
+        if (isNode) {
+            ServerLog.open();
+        }
+        NativeLibraries.chooseDirectory();
         OptionalInt done = KafkaScripts.run(words);
-        if (done.isEmpty() && !(words.length > 0 && words[0].equals("start"))) {
+        if (done.isEmpty() && !isNode) {
             ClientCommands.run(words);
         }
         int code = done.isPresent() ? done.getAsInt() : Commands.run(System.out, System.err, words);

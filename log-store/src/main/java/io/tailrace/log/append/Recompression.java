@@ -4,6 +4,7 @@ package io.tailrace.log.append;
 import io.tailrace.log.LogConfig.CompressionConfig;
 import io.tailrace.log.append.PreparedAppend.Ready;
 import io.tailrace.log.append.PreparedAppend.Rejected;
+import io.tailrace.protocol.record.Codecs;
 import io.tailrace.protocol.record.RecordBatchView;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.compress.Compression;
@@ -20,6 +21,10 @@ final class Recompression {
 
     static PreparedAppend rewrite(
             RecordBatchView view, CompressionType codec, AppendTerms terms, DecompressionLimits limits) {
+        String missing = Codecs.loadFailure(codec);
+        if (missing != null) {
+            return Rejected.of(Errors.UNSUPPORTED_COMPRESSION_TYPE, missing);
+        }
         boolean appendTime = terms.config().records().usesLogAppendTime();
         var scan = new RecordScan(terms);
         var bytes = new ByteBufferOutputStream(Math.max(view.sizeInBytes(), 512));

@@ -3,6 +3,7 @@ package io.tailrace.log.append;
 
 import io.tailrace.log.append.RecordInspector.Field;
 import io.tailrace.protocol.record.BatchLayout;
+import io.tailrace.protocol.record.Codecs;
 import io.tailrace.protocol.record.RecordBatchView;
 import io.tailrace.protocol.record.SnappyBlocks;
 import java.io.EOFException;
@@ -10,6 +11,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,11 +33,11 @@ public final class RecordReader {
         record Readable(RecordFacts facts) implements Outcome {}
 
         /**
-         * The batch is malformed.
+         * The batch is malformed, or its codec cannot load.
          *
          * @param reason the error message for the producer
          */
-        record Unreadable(String reason) implements Outcome {}
+        record Unreadable(Errors error, String reason) implements Outcome {}
 
         /** The decompressed batch exceeds the caller's limit. */
         enum TooLong implements Outcome {
@@ -93,13 +95,18 @@ public final class RecordReader {
         end = 0;
         before = 0;
         try {
+            String missing = Codecs.loadFailure(batch.compression());
+            if (missing != null) {
+                return new Outcome.Unreadable(Errors.UNSUPPORTED_COMPRESSION_TYPE, missing);
+            }
             DecompressionLimits.DEFAULT.checkHeld(SnappyBlocks.largestBytes(batch));
             return new Outcome.Readable(records());
         } catch (TooLongException e) {
             return Outcome.TooLong.TOO_LONG;
         } catch (IOException | RuntimeException e) {
             // Catch all exceptions, because each of the four decompressors throws its own kinds for malformed input.
-            return new Outcome.Unreadable("no consumer could read the records of the batch: " + e.getMessage());
+            return new Outcome.Unreadable(
+                    Errors.INVALID_RECORD, "no consumer could read the records of the batch: " + e.getMessage());
         } finally {
             in = InputStream.nullInputStream();
             batch.clear();

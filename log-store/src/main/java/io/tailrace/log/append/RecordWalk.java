@@ -2,6 +2,7 @@
 package io.tailrace.log.append;
 
 import io.tailrace.log.append.PreparedAppend.Rejected;
+import io.tailrace.protocol.record.Codecs;
 import io.tailrace.protocol.record.RecordBatchView;
 import io.tailrace.protocol.record.SnappyBlocks;
 import org.apache.kafka.common.protocol.Errors;
@@ -34,6 +35,10 @@ final class RecordWalk {
             DecompressionLimits limits,
             boolean skippingValues,
             Visitor visitor) {
+        String missing = Codecs.loadFailure(view.compression());
+        if (missing != null) {
+            return Rejected.of(Errors.UNSUPPORTED_COMPRESSION_TYPE, missing);
+        }
         int maxRecordBytes =
                 limits.maxRecordBytes(terms.config().records().maxDecompressedRecordBytes(), !skippingValues);
         int compressedBytes = view.sizeInBytes();

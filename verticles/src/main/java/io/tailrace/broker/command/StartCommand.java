@@ -38,7 +38,14 @@ final class StartCommand {
     }
 
     private static int run(TypedCommand call) throws InterruptedException, IOException {
-        Broker broker = serve(ConfigOptions.of(call).load(call.environment()));
+        BrokerConfig config = ConfigOptions.of(call).load(call.environment());
+        NativeLibraries.load(config.storage().dirs()).ifPresent(LOG::warn);
+        for (String variable : call.environment().keySet()) {
+            if (variable.startsWith("KAFKA_LOG4J_")) {
+                LOG.warn("{} does nothing: set TAILRACE_LOG_LEVEL, or -Dlogback.configurationFile", variable);
+            }
+        }
+        Broker broker = serve(config);
         if (ConfigLoader.readsKafkaVariables(System.getenv())) {
             // Testcontainers and other tools wait for one of these two texts of Kafka's log.
             System.out.println("Transitioning from RECOVERY to RUNNING. Kafka Server started");

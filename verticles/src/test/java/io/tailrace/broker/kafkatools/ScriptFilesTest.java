@@ -52,6 +52,11 @@ class ScriptFilesTest {
         assertThat(first("%version% lss (\\d+)", batch)).isEqualTo(lowest);
         assertThat(first("<java.release>(\\d+)<", Files.readString(Golden.REPOSITORY.resolve("pom.xml"))))
                 .isEqualTo(lowest);
+        for (String variable : List.of(
+                "LOG_DIR", "KAFKA_JVM_PERFORMANCE_OPTS", "KAFKA_GC_LOG_OPTS", "JAVA_DEBUG_OPTS", "JAVA_DEBUG_PORT")) {
+            assertThat(shell).contains("${" + variable);
+            assertThat(batch).contains("%" + variable);
+        }
         for (String kind : List.of("command", "broker", "bench")) {
             assertThat(BIN.resolve("jvm").resolve(kind)).isRegularFile();
             assertThat(shell).containsPattern("kind='?" + kind);

@@ -157,12 +157,17 @@ final class ProduceSplit {
                 switch (outcome) {
                     case null -> {}
                     case RecordReader.Outcome.Readable readable -> shard.parts().set(i, part.read(readable.facts()));
-                    case RecordReader.Outcome.Unreadable unreadable -> refuseUnread(shard, i, unreadable.reason());
+                    case RecordReader.Outcome.Unreadable unreadable ->
+                        refuseUnread(shard, i, unreadable.error(), unreadable.reason());
                     case RecordReader.Outcome.TooLong tooLong -> {
                         if (maxBytes < RecordCheck.MAX_DECOMPRESSED_BYTES) {
                             return false;
                         }
-                        refuseUnread(shard, i, "the batch decompresses to more than " + maxBytes + " bytes");
+                        refuseUnread(
+                                shard,
+                                i,
+                                Errors.INVALID_RECORD,
+                                "the batch decompresses to more than " + maxBytes + " bytes");
                     }
                 }
             }
@@ -170,9 +175,10 @@ final class ProduceSplit {
         return true;
     }
 
-    private void refuseUnread(Shard<Append.Part, PartitionProduceResponse> shard, int index, String reason) {
+    private void refuseUnread(
+            Shard<Append.Part, PartitionProduceResponse> shard, int index, Errors error, String reason) {
         PartitionProduceResponse answer = shard.answers().remove(index);
-        refuse(shard.parts().remove(index), answer, Errors.INVALID_RECORD);
+        refuse(shard.parts().remove(index), answer, error);
         answer.setErrorMessage(reason);
     }
 

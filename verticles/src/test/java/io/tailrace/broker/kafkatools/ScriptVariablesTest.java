@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.kafkatools;
+
+import static io.tailrace.support.Eventually.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.support.Command;
+import io.tailrace.support.Golden;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The launcher reads the variables of Kafka's scripts. A script that prints its arguments stands in for Java. */
+@DisabledOnOs(OS.WINDOWS)
+final class ScriptVariablesTest {
+
+    @TempDir
+    Path home;
+
+    private Path logs;
+
+    @BeforeEach
+    void install() throws Exception {
+        logs = home.resolve("my logs");
+        Path bin = Files.createDirectories(home.resolve("bin"));
+        Files.copy(Golden.REPOSITORY.resolve("bin/tailrace"), bin.resolve("tailrace"));
+        Files.setPosixFilePermissions(
+                Files.writeString(bin.resolve("java"), "#!/bin/sh\nprintf '%s\\n' \"$@\"\n"),
+                PosixFilePermissions.fromString("rwx------"));
+        Files.writeString(home.resolve("release"), "JAVA_VERSION=\"25\"\n");
+        Files.createFile(home.resolve("tailrace.jar"));
+    }
+
+    @Test
+    void jvmOptionsApplyToKafkasScriptsOnly() throws Exception {
+        Map<String, String> variables = Map.of(
+                "KAFKA_JVM_PERFORMANCE_OPTS", "-server -XX:+UseG1GC",
+                "KAFKA_GC_LOG_OPTS", "-Xlog:gc*:file=gc.log",
+                "KAFKA_DEBUG", "y",
+                "JAVA_DEBUG_PORT", "5006",
+                "EXTRA_ARGS", "-name kafkaServer -loggc -javaagent:exporter.jar",
+                "LOG_DIR", logs.toString());
+
+        assertThat(run(variables, "kafka-server-start"))
+                .containsSubsequence("-XX:-UseSerialGC", "-XX:+UseG1GC")
+                .contains(
+                        "-Xlog:gc*:file=gc.log",
+                        "-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=5006",
+                        "-javaagent:exporter.jar",
+                        "-Dtailrace.jmx=true",
+                        "-Dkafka.logs.dir=" + logs)
+                .doesNotContain("-name", "kafkaServer", "-loggc");
+        assertThat(run(variables, "kafka-topics")).contains("-XX:+UseG1GC").noneMatch(it -> it.contains("exporter"));
+        for (String command : List.of("start", "kafka-server-stop")) {
+            assertThat(run(variables, command)).isEqualTo(run(Map.of(), command));
+        }
+    }
+
+    @Test
+    void loggcWritesToLogDir() throws Exception {
+        assertThat(run(Map.of("EXTRA_ARGS", "-name one -loggc", "LOG_DIR", logs.toString()), "kafka-server-start"))
+                .anyMatch(flag -> flag.startsWith("-Xlog:gc*:file=" + logs + "/one-gc.log:"));
+        assertThat(logs).isDirectory();
+    }
+
+    @Test
+    void connectRunsAsADaemonToo() throws Exception {
+        run(Map.of("LOG_DIR", logs.toString()), "connect-distributed", "-daemon", "worker.properties");
+
+        await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> assertThat(logs.resolve("connectDistributed.out"))
+                .content()
+                .endsWith("connect-distributed\nworker.properties\n"));
+    }
+
+    @Test
+    void aDaemonWithoutAWritableDirectoryNamesTheVariable() throws Exception {
+        Map<String, String> variables =
+                Map.of("LOG_DIR", home.resolve("release/logs").toString());
+        Command.Result result =
+                launcher(variables, "kafka-server-start", "-daemon").run();
+
+        assertThat(result.exitCode()).isOne();
+        assertThat(result.output()).contains("release/logs", "LOG_DIR");
+    }
+
+    private List<String> run(Map<String, String> variables, String... words) throws Exception {
+        return launcher(variables, words).run().assertSuccess().lines().toList();
+    }
+
+    private Command launcher(Map<String, String> variables, String... words) {
+        return Command.of(Stream.concat(Stream.of(home.resolve("bin/tailrace").toString()), Stream.of(words))
+                        .toList())
+                .env("JAVA_HOME", home.toString())
+                .env("CACHE_DIRECTORY", home.resolve("release").toString()) // no folder, so no archive is made
+                .env(variables);
+    }
+}
