@@ -31,7 +31,7 @@ final class WallClockTest {
             AuditEvent.java AuditLog.java Audience.java BenchCommand.java BrokerLock.java InMemoryBroker.java
             InMemoryRegistry.java JsonRecords.java LagSampler.java MarkerWriter.java MemoryPartition.java
             NodeHistory.java NodeMetadata.java Produce.java Producer.java Publisher.java S3Store.java SchemaWriter.java
-            SocketPresence.java Traffic.java WriteTxnMarkersApi.java""",
+            SocketPresence.java Traffic.java WriteTxnMarkersApi.java Import.java import.js""",
             "compares the time with timestamps of records or files, which survive a restart",
             """
             CleanerVerticle.java GroupLag.java KeyIndexes.java LedPartition.java ListTransactionsApi.java LogWriter.java
@@ -42,7 +42,7 @@ final class WallClockTest {
             """
             CreateDelegationTokenApi.java DescribeDelegationTokenApi.java EventStream.java ExpireDelegationTokenApi.java
             HttpAuthenticator.java RenewDelegationTokenApi.java Revocations.java SaslAuthenticator.java ServerFrames.java
-            StoreAddress.java TlsConfig.java TokensResource.java WebSocketSession.java client.js""",
+            StoreAddress.java TlsConfig.java TokensResource.java Visitor.java WebSocketSession.java client.js""",
             "stores a time, or compares with a stored one",
             """
             BackupDeployment.java BackupLoop.java BackupMeters.java BackupVerticle.java MirrorStart.java
@@ -68,9 +68,15 @@ final class WallClockTest {
                 .flatMap(names -> List.of(names.split("\\s+")).stream())
                 .toList();
 
-        assertThat(filesWith(WALL_CLOCK))
+        List<String> readers = filesWith(WALL_CLOCK);
+
+        assertThat(readers.stream().filter(file -> !allowed.contains(file)))
                 .as("use SteadyClock for durations, or list the file with its reason")
-                .containsExactlyInAnyOrderElementsOf(allowed);
+                .isEmpty();
+        assertThat(allowed.stream().filter(file -> !readers.contains(file)))
+                .as("these files no longer read the wall clock, so remove them from the list")
+                .isEmpty();
+        assertThat(readers).as("a name in the list stands for one file").doesNotHaveDuplicates();
     }
 
     @Test
