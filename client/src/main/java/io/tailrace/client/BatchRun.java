@@ -221,7 +221,9 @@ final class BatchRun<K, V> {
         if (step instanceof Retry retry) {
             records.failures().report(step, batch.get(0).record(), failure);
             records.after(retry.pause(), () -> attempt(batch, history, onEnd));
-        } else if (step instanceof OnFailure.Stop || batch.size() == 1) {
+        } else if (step instanceof OnFailure.Stop) {
+            onEnd.accept(records.failures().stop(batch.get(0).record(), batch.size(), failure));
+        } else if (batch.size() == 1) {
             giveUp(batch.get(0), step, failure, onEnd);
         } else {
             attemptEach(batch.iterator(), history, onEnd);
@@ -248,9 +250,12 @@ final class BatchRun<K, V> {
     }
 
     private void giveUp(Item item, Step step, Throwable failure, Consumer<@Nullable Throwable> onEnd) {
-        records.run(
-                records.giveUp(step, item.record(), failure).invoke(() -> acknowledge(item)),
-                cause -> user.runOnContext(later -> onEnd.accept(cause)));
+        records.giveUp(step, item.record(), item.ledger(), failure, cause -> {
+            if (cause == null) {
+                acknowledge(item);
+            }
+            user.runOnContext(later -> onEnd.accept(cause));
+        });
     }
 
     private static void acknowledge(Item item) {

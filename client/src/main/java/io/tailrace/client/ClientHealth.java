@@ -5,15 +5,25 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 
 /**
  * The state of a client's connections and streams.
  *
- * @param trouble the reason why brokers are unreachable; empty if they respond
+ * @param trouble the reason why brokers are unreachable or a group's stream has failed; empty if all is well
  * @param reading the partitions that the client's streams are reading
+ * @param isReachable true if the brokers respond
+ * @param failedGroups the groups with a processing or stream that has ended with a failure. A group is listed until this
+ *     client starts it again with the same topics
  */
-public record ClientHealth(Optional<String> trouble, List<Reading> reading) {
+public record ClientHealth(
+        Optional<String> trouble, List<Reading> reading, boolean isReachable, Set<String> failedGroups) {
+
+    /** Creates a health without failed groups, in which any trouble means that the brokers are unreachable. */
+    public ClientHealth(Optional<String> trouble, List<Reading> reading) {
+        this(trouble, reading, trouble.isEmpty(), Set.of());
+    }
 
     /**
      * A partition that a stream reads.
@@ -27,8 +37,8 @@ public record ClientHealth(Optional<String> trouble, List<Reading> reading) {
     public record Reading(
             Optional<String> group, TopicPartition partition, long position, long lag, Duration oldestOpen) {}
 
-    /** Returns true if the brokers respond. */
-    public boolean isReachable() {
+    /** Returns true if the brokers respond, and no group has failed. */
+    public boolean isHealthy() {
         return trouble.isEmpty();
     }
 

@@ -35,7 +35,8 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 maxBatchBytes,
                 maxPendingBytes,
                 maxFetchBytes,
-                security));
+                security,
+                true));
     }
 
     /** Returns the default options for these brokers, given as {@code host:port} and separated by commas. */
@@ -49,7 +50,8 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 512 << 10,
                 32 << 20,
                 8 << 20,
-                ClientSecurity.none()));
+                ClientSecurity.none(),
+                true));
     }
 
     /** Returns the {@code host:port} of the brokers to contact first. The client discovers the others through them. */
@@ -94,6 +96,14 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
         return values.security;
     }
 
+    /**
+     * Returns true if reading a topic that does not exist creates it, provided that the brokers allow that. The default
+     * is true, as for {@code allow.auto.create.topics} in Kafka's consumer. Writing is not affected.
+     */
+    public boolean autoCreateTopics() {
+        return values.autoCreateTopics;
+    }
+
     /** Returns the compression as this client's own enum, which does not depend on the version of kafka-clients. */
     Compression packing() {
         return values.compression;
@@ -114,7 +124,8 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 values.maxBatchBytes,
                 values.maxPendingBytes,
                 values.maxFetchBytes,
-                values.security));
+                values.security,
+                values.autoCreateTopics));
     }
 
     public ClientOptions withRequestTimeout(Duration timeout) {
@@ -127,7 +138,8 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 values.maxBatchBytes,
                 values.maxPendingBytes,
                 values.maxFetchBytes,
-                values.security));
+                values.security,
+                values.autoCreateTopics));
     }
 
     public ClientOptions withDeliveryTimeout(Duration timeout) {
@@ -140,7 +152,8 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 values.maxBatchBytes,
                 values.maxPendingBytes,
                 values.maxFetchBytes,
-                values.security));
+                values.security,
+                values.autoCreateTopics));
     }
 
     public ClientOptions withCompression(Compression type) {
@@ -153,7 +166,8 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 values.maxBatchBytes,
                 values.maxPendingBytes,
                 values.maxFetchBytes,
-                values.security));
+                values.security,
+                values.autoCreateTopics));
     }
 
     /**
@@ -174,7 +188,8 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 bytes,
                 values.maxPendingBytes,
                 values.maxFetchBytes,
-                values.security));
+                values.security,
+                values.autoCreateTopics));
     }
 
     public ClientOptions withMaxPendingBytes(long bytes) {
@@ -187,7 +202,8 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 values.maxBatchBytes,
                 bytes,
                 values.maxFetchBytes,
-                values.security));
+                values.security,
+                values.autoCreateTopics));
     }
 
     public ClientOptions withMaxFetchBytes(int bytes) {
@@ -200,7 +216,8 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 values.maxBatchBytes,
                 values.maxPendingBytes,
                 bytes,
-                values.security));
+                values.security,
+                values.autoCreateTopics));
     }
 
     public ClientOptions withSecurity(ClientSecurity other) {
@@ -213,7 +230,23 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 values.maxBatchBytes,
                 values.maxPendingBytes,
                 values.maxFetchBytes,
-                other));
+                other,
+                values.autoCreateTopics));
+    }
+
+    /** With false, {@code read} and {@code readToEnd} fail for a missing topic, and members of a group wait for it. */
+    public ClientOptions withAutoCreateTopics(boolean isAllowed) {
+        return new ClientOptions(new Values(
+                values.bootstrapServers,
+                values.clientId,
+                values.requestTimeout,
+                values.deliveryTimeout,
+                values.compression,
+                values.maxBatchBytes,
+                values.maxPendingBytes,
+                values.maxFetchBytes,
+                values.security,
+                isAllowed));
     }
 
     @Override
@@ -240,7 +273,8 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
             int maxBatchBytes,
             long maxPendingBytes,
             int maxFetchBytes,
-            ClientSecurity security) {
+            ClientSecurity security,
+            boolean autoCreateTopics) {
 
         private Values {
             bootstrapServers = List.copyOf(bootstrapServers);

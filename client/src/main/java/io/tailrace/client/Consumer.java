@@ -10,6 +10,7 @@ import io.tailrace.client.internal.consume.GroupMember;
 import io.tailrace.client.internal.consume.OffsetLookup;
 import io.tailrace.client.internal.consume.Reader;
 import io.tailrace.client.internal.consume.RecordDecoder;
+import io.tailrace.client.internal.consume.RecordFailures;
 import io.tailrace.client.internal.consume.SharingMember;
 import io.tailrace.client.internal.consume.SharingSession;
 import io.tailrace.client.internal.consume.TypedRecords;
@@ -28,6 +29,7 @@ import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
@@ -51,7 +53,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Cancel a stream to end it. A stream waits for unreachable brokers without a time limit, and logs when it loses and
  * regains one. It fails with the broker's message on a permanent error, and with the record's position if a record
- * cannot be read. Thread-safe, if the deserializers are.
+ * cannot be read. If a topic is deleted and created again, its streams continue at the start of the new topic.
+ * Thread-safe, if the deserializers are.
  */
 public final class Consumer<K, V> {
 
@@ -173,24 +176,47 @@ public final class Consumer<K, V> {
      */
     public Multi<ConsumerRecord<K, V>> readToEnd(String topic, Start start) {
         return stream(reader -> offsets(reader, topic, start)
-                .compose(from -> offsets(reader, topic, Start.latest()).map(to -> begun(() -> reader.add(from, to)))));
+                .compose(from -> whileOpen(reader, () -> new OffsetLookup(brokers).find(from.keySet(), Start.latest()))
+                        .map(to -> begun(() -> reader.add(from, to)))));
     }
 
     /** Reads the given partitions, starting at these offsets. */
     public Multi<ConsumerRecord<K, V>> read(Map<TopicPartition, Long> offsets) {
-        return stream(reader -> Future.succeededFuture(begun(() -> reader.add(offsets))));
+        return stream(reader -> {
+            // The offsets refer to the current topics, and the cache may have deleted ones with the same names.
+            offsets.keySet().forEach(partition -> brokers.forget(partition.topic()));
+            return Future.succeededFuture(begun(() -> reader.add(offsets)));
+        });
     }
 
-    /** Looks up the start offsets. Retries unreachable brokers until the stream ends. */
+    /** Looks up the start offsets, and binds the reader to the topic that they refer to. */
     private Future<Map<TopicPartition, Long>> offsets(Reader reader, String topic, Start start) {
+        return whileOpen(reader, () -> brokers.topicToRead(topic, () -> {}).compose(known -> {
+            reader.bind(topic, known.id());
+            List<TopicPartition> partitions = IntStream.range(0, known.leaders().size())
+                    .mapToObj(partition -> new TopicPartition(topic, partition))
+                    .toList();
+            return new OffsetLookup(brokers).find(partitions, start);
+        }));
+    }
+
+    /** Retries unreachable brokers until the stream ends. */
+    private <T> Future<T> whileOpen(Reader reader, Supplier<Future<T>> attempt) {
         return brokers.retryWhileUnreachable(() -> reader.hasEnded()
                 ? Future.failedFuture(new CancellationException("the stream has ended"))
-                : brokers.topic(topic, true).compose(known -> new OffsetLookup(brokers)
-                        .find(
-                                IntStream.range(0, known.leaders().size())
-                                        .mapToObj(partition -> new TopicPartition(topic, partition))
-                                        .toList(),
-                                start)));
+                : attempt.get());
+    }
+
+    /** Shows the failure of a group's stream in the client's health, until a stream with this subscription starts. */
+    private <T> Multi<T> watched(String group, Object subscription, Multi<T> stream) {
+        return stream.onSubscription()
+                .invoke(() -> bridge.own().runOnContext(here -> lifecycle.restarted(subscription)))
+                .onFailure()
+                .invoke(failure -> reportFailure(group, subscription, RecordFailures.describe(failure)));
+    }
+
+    private void reportFailure(String group, Object subscription, String reason) {
+        bridge.own().runOnContext(here -> lifecycle.failed(subscription, new Lifecycle.Failure(group, reason)));
     }
 
     private static @Nullable Void begun(Runnable start) {
@@ -264,6 +290,10 @@ public final class Consumer<K, V> {
      * classic protocol.
      */
     public Multi<Delivery<K, V>> join(Membership membership) {
+        return watched(membership.group(), membership.settings().subscription(), deliveries(membership));
+    }
+
+    private Multi<Delivery<K, V>> deliveries(Membership membership) {
         return Multi.createFrom().deferred(() -> {
             Context caller = bridge.caller();
             Reader reader = reader(Fetcher.Owner.GROUP);
@@ -324,6 +354,10 @@ public final class Consumer<K, V> {
      * releases its unacknowledged records at once. Requires Tailrace, or Kafka 4.2 or newer.
      */
     public Multi<SharedRecord<K, V>> share(String group, String... topics) {
+        return watched(group, List.of(group, Set.copyOf(List.of(topics))), sharedRecords(group, topics));
+    }
+
+    private Multi<SharedRecord<K, V>> sharedRecords(String group, String... topics) {
         return Multi.createFrom().deferred(() -> {
             Context caller = bridge.caller();
             SharingMember member = new SharingMember(vertx, brokers, group, List.of(topics));
@@ -445,10 +479,19 @@ public final class Consumer<K, V> {
                     records,
                     client.writer(),
                     client.failureLog(plan.membership().group()));
+            String group = plan.membership().group();
+            Object subscription = plan.membership().settings().subscription();
             return bridge.uni(caller, () -> lifecycle.open(member, caller).compose(open -> {
+                        lifecycle.restarted(subscription);
                         begin(member, plan.membership());
                         return strategy.run(plan, member, each);
                     }))
+                    .onFailure()
+                    .invoke(failure -> {
+                        String reason = each.failures().reason(failure);
+                        log.warn("group {} has stopped: {}", group, reason);
+                        reportFailure(group, subscription, reason);
+                    })
                     .onTermination()
                     .call(() -> bridge.uni(caller, () -> {
                         end(plan.membership());

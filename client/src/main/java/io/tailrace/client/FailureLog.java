@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
+import static io.tailrace.client.internal.consume.RecordFailures.describe;
+
 import io.tailrace.client.OnFailure.Step;
+import io.tailrace.client.internal.consume.RecordFailures;
 import io.tailrace.client.internal.records.RawRecord;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,10 +33,11 @@ final class FailureLog {
      */
     private static final long RETRY_LINE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private static final int MAX_CAUSES = 32;
-
     private final String group;
     private final List<Listener> listeners;
+    /** The descriptions of the failures that end the processing. Work that runs in parallel may cause several. */
+    private final Map<Throwable, String> fatal = new IdentityHashMap<>(2);
+
     private long nextRetryLineNanos = System.nanoTime();
     private long unloggedRetries;
 
@@ -75,14 +81,25 @@ final class FailureLog {
         nextRetryLineNanos = now + RETRY_LINE_INTERVAL_NANOS;
     }
 
-    /**
-     * Describes a failure together with its root cause, which is often the exception that a failure rule has matched.
-     */
-    private static String describe(Throwable failure) {
-        Throwable root = failure;
-        for (int i = 0; i < MAX_CAUSES && root.getCause() != null; i++) {
-            root = root.getCause();
-        }
-        return root.equals(failure) ? failure.toString() : failure + ", caused by " + root;
+    /** Names the record in a failure that ends the processing, and returns that failure. */
+    Throwable stop(RawRecord first, int records, Throwable failure) {
+        fatal.putIfAbsent(
+                failure,
+                String.valueOf(RecordFailures.attach(first.topicPartition(), first.offset(), records, failure)
+                        .getMessage()));
+        return failure;
+    }
+
+    /** Returns the failure that ends the processing because a dead letter cannot be written. */
+    Throwable unwritten(RawRecord record, Throwable failure, String topic, Throwable writeFailure) {
+        Throwable unwritten =
+                RecordFailures.unwritten(record.topicPartition(), record.offset(), failure, topic, writeFailure);
+        fatal.put(unwritten, String.valueOf(unwritten.getMessage()));
+        return unwritten;
+    }
+
+    /** Describes the failure that has ended the processing, with its record if it has one. */
+    String reason(Throwable failure) {
+        return fatal.getOrDefault(failure, describe(failure));
     }
 }

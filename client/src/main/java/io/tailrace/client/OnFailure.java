@@ -2,6 +2,7 @@
 package io.tailrace.client;
 
 import io.tailrace.client.internal.consume.AsyncRecords;
+import io.tailrace.client.internal.produce.SendTimeoutException;
 import java.time.Duration;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -14,7 +15,8 @@ import org.apache.kafka.common.errors.RecordDeserializationException;
 /**
  * A rule for records whose work fails in a {@link Processing}. Immutable. Start with a factory method, add steps with {@link #then}, and add
  * rules for certain exceptions with {@link #when}. After the last step the processing fails, and the record is delivered again when it
- * restarts.
+ * restarts. No rule applies to a {@link Producer#send} that fails in an outage of the brokers: such work is repeated
+ * until it succeeds.
  *
  * <pre>{@code
  * retry(3, Duration.ofMillis(100)).then(deadLetter("orders-dead"))
@@ -52,8 +54,10 @@ public final class OnFailure {
 
         /** Counts a failure, and returns the action to take: retry, dead letter, skip or stop. */
         Step add(OnFailure rules, Throwable failure) {
-            OnFailure rule =
-                    failure instanceof AsyncRecords.UnavailableException ? AWAIT_DECODER : rules.ruleFor(failure);
+            boolean isOutage = failure instanceof AsyncRecords.UnavailableException
+                    || !(failure instanceof RecordDeserializationException)
+                            && SendTimeoutException.isRetriableSend(failure);
+            OnFailure rule = isOutage ? OUTAGE : rules.ruleFor(failure);
             return failure instanceof RecordDeserializationException
                     ? rule.after(1, false)
                     : rule.after(counts.merge(rule, 1, Integer::sum), true);
@@ -73,10 +77,10 @@ public final class OnFailure {
     static final OnFailure DEFAULT = stop();
 
     /**
-     * The rule while a service that a decoder needs, such as a schema registry, is down. It overrides the application's
-     * rule, so that an outage does not turn good records into dead letters.
+     * The rule while the brokers take no records, or a decoder's service such as a schema registry is down. It overrides
+     * the application's rule, so that an outage does not turn good records into dead letters.
      */
-    private static final OnFailure AWAIT_DECODER = retryForever(Duration.ofMillis(100), Duration.ofSeconds(5));
+    static final OnFailure OUTAGE = retryForever(Duration.ofMillis(100), Duration.ofSeconds(5));
 
     private final List<Step> steps;
     private final List<Case> cases;

@@ -184,7 +184,8 @@ public final class Processing<K, V> {
     /**
      * Cancels a call of the work that takes longer, and passes a {@link org.apache.kafka.common.errors.TimeoutException} to the {@linkplain
      * #onFailure failure rule}. By default there is no limit. In transactions the default is the producer's transaction timeout, and the
-     * time starts again with each completed send.
+     * time starts again with each completed send. A call that times out because it waits for a send in an outage is
+     * repeated, and does not reach the rule.
      */
     public Processing<K, V> withTimeout(Duration timeout) {
         if (timeout.toMillis() < 1) {
@@ -286,7 +287,9 @@ public final class Processing<K, V> {
      * Joins the group and processes its records. Work starts on the Vert.x context that subscribes, or on an event loop if there is none.
      * Cancel the subscription to stop: work that has started then has ten seconds to finish and commit.
      *
-     * @return completes when the client closes gracefully, and fails with the first failure that no rule handles
+     * @return completes when the client closes gracefully, and fails with the first failure that no rule handles. A
+     *     {@link RecordFailedException} names the record, and {@link TailraceClient#health} reports the failure.
+     *     Subscribing again continues at the committed offsets
      */
     public Uni<Void> run() {
         if (plan.strategy == null) {

@@ -173,7 +173,7 @@ final class ProcessingRun<K, V> {
             });
             return;
         }
-        records.run(records.giveUp(step, job.item().record(), failure), cause -> {
+        records.giveUp(step, job.item().record(), job.item().ledger(), failure, cause -> {
             if (cause == null) {
                 done(job);
             } else {

@@ -75,8 +75,8 @@ public final class Producer<K, V> {
      *
      * @return the record's position, once all in-sync replicas have it. Fails with a {@link
      *     org.apache.kafka.clients.producer.BufferExhaustedException} above {@link ClientOptions#maxPendingBytes}, or
-     *     with the broker's error. After a {@link org.apache.kafka.common.errors.TimeoutException} the record may have
-     *     been written
+     *     with the broker's error. After {@link ClientOptions#deliveryTimeout} it fails with a {@link
+     *     org.apache.kafka.common.errors.TimeoutException}, and the record may have been written
      */
     public Uni<RecordMetadata> send(ProducerRecord<K, V> record) {
         Traces traces = bridge.traces();

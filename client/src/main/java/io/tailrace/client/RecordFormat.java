@@ -8,8 +8,10 @@ import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.json.jackson.JacksonCodec;
+import java.io.IOException;
 import java.util.Map;
 import java.util.function.Function;
+import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
@@ -19,13 +21,19 @@ import org.jspecify.annotations.Nullable;
  * deserializers.
  *
  * <pre>{@code
- * Consumer<String, Order> orders = client.consumer(strings(), json(Order.class));
+ * Consumer<String, Order> orders = client.consumer(strings(), tolerantJson(Order.class));
  * Producer<String, Bill> bills = client.producer(strings(), json(Bill.class));
  * }</pre>
  *
  * <p>Thread-safe.
  */
 public final class RecordFormat<T> implements Serializer<T>, Deserializer<T> {
+
+    /** A function that writes or reads a value, such as a method of a JSON mapper. */
+    @FunctionalInterface
+    public interface Conversion<A, B> {
+        B apply(A from) throws IOException;
+    }
 
     private final Function<T, byte[]> writer;
     private final Function<byte[], T> reader;
@@ -41,20 +49,62 @@ public final class RecordFormat<T> implements Serializer<T>, Deserializer<T> {
     }
 
     /**
-     * Returns the format for JSON, which uses the codec of Vert.x.
+     * Returns the format for JSON, which uses the codec of Vert.x. A field that the type lacks makes a record unreadable;
+     * {@link #tolerantJson} ignores it.
      *
      * @param type {@link JsonObject}, {@link JsonArray} or a type of their values. With {@code
      *     com.fasterxml.jackson.core:jackson-databind}, also any class that Jackson can map, such as a record
      * @throws IllegalArgumentException if the type needs {@code jackson-databind} and the class path lacks it
      */
     public static <T> RecordFormat<T> json(Class<T> type) {
-        boolean isPlain = type.getName().startsWith("java.") || type.getName().startsWith("io.vertx.core.");
-        if (!isPlain && Json.CODEC.getClass() == JacksonCodec.class) {
-            throw new IllegalArgumentException(
-                    "JSON of " + type + " needs com.fasterxml.jackson.core:jackson-databind on the class path");
+        if (!isPlain(type) && Json.CODEC.getClass() == JacksonCodec.class) {
+            throw new IllegalArgumentException(needsDatabind(type));
         }
         return new RecordFormat<>(
                 value -> Json.encodeToBuffer(value).getBytes(), bytes -> type.cast(read(Buffer.buffer(bytes), type)));
+    }
+
+    /**
+     * Like {@link #json}, but ignores fields that the type lacks, so that producers can add fields before their consumers
+     * know them. The settings and modules of Vert.x' mapper apply, and stay unchanged.
+     */
+    public static <T> RecordFormat<T> tolerantJson(Class<T> type) {
+        if (isPlain(type)) {
+            return json(type);
+        }
+        try {
+            return TolerantJson.format(type);
+        } catch (LinkageError missing) {
+            throw new IllegalArgumentException(needsDatabind(type), missing);
+        }
+    }
+
+    private static String needsDatabind(Class<?> type) {
+        return "JSON of " + type + " needs com.fasterxml.jackson.core:jackson-databind on the class path";
+    }
+
+    /**
+     * Returns the format of an application's own mapper, from any library. The functions must be thread-safe, and are not
+     * called for null.
+     *
+     * <pre>{@code
+     * RecordFormat<Order> orders = RecordFormat.of(mapper::writeValueAsBytes, bytes -> mapper.readValue(bytes, Order.class));
+     * }</pre>
+     */
+    public static <T> RecordFormat<T> of(Conversion<? super T, byte[]> writer, Conversion<byte[], ? extends T> reader) {
+        return new RecordFormat<>(value -> convert(writer, value), bytes -> convert(reader, bytes));
+    }
+
+    private static <A, B> B convert(Conversion<? super A, ? extends B> conversion, A from) {
+        try {
+            return conversion.apply(from);
+        } catch (IOException e) {
+            throw new SerializationException(e.getMessage(), e);
+        }
+    }
+
+    private static boolean isPlain(Class<?> type) {
+        return type.getName().startsWith("java.") || type.getName().startsWith("io.vertx.core.");
     }
 
     private static Object read(Buffer json, Class<?> type) {

@@ -1,27 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.smallrye.mutiny.Uni;
 import io.smallrye.mutiny.subscription.Cancellable;
 import io.tailrace.client.OnFailure.Step;
+import io.tailrace.client.internal.consume.AckLedger;
 import io.tailrace.client.internal.consume.RecordDecoder;
+import io.tailrace.client.internal.produce.DeadLetters;
 import io.tailrace.client.internal.produce.Outgoing;
+import io.tailrace.client.internal.produce.SendTimeoutException;
 import io.tailrace.client.internal.produce.Writer;
 import io.tailrace.client.internal.records.RawRecord;
 import io.tailrace.client.internal.runtime.Bridge;
 import io.tailrace.client.internal.runtime.Traces;
 import io.vertx.core.Context;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.header.Header;
-import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
@@ -48,14 +47,26 @@ record RecordWork<K, V>(
                         : work.apply(readable).replaceWithVoid());
     }
 
-    /** Returns work that is cancelled and fails if it takes longer than the timeout. */
+    /**
+     * Returns work that is cancelled and fails if it takes longer than the timeout. If it has been waiting for one send
+     * for a tenth of that time, the brokers are the cause, and it fails as that send would in an outage.
+     */
     Uni<?> within(@Nullable Duration timeout, Uni<?> work) {
         if (timeout == null) {
             return work;
         }
         return Uni.createFrom().<Void>emitter(result -> {
-            long timer = user.owner().setTimer(timeout.toMillis(), late -> result.fail(timedOut(timeout)));
             Cancellable running = work.subscribe().with(done -> result.complete(null), result::fail);
+            long timer = user.owner()
+                    .setTimer(
+                            timeout.toMillis(),
+                            late -> result.fail(
+                                    bridge.cancel(running) > timeout.toNanos() / 10
+                                            ? new SendTimeoutException(
+                                                    "the work was still waiting for a send after " + timeout.toMillis()
+                                                            + " ms",
+                                                    null)
+                                            : timedOut(timeout)));
             result.onTermination(() -> {
                 user.owner().cancelTimer(timer);
                 running.cancel();
@@ -102,39 +113,53 @@ record RecordWork<K, V>(
     /**
      * Applies the action that follows the retries, outside of a transaction: writes a dead letter, skips the record, or
      * fails to end the processing.
+     *
+     * @param onEnd receives the failure that ends the processing, or null if the record may be acknowledged
      */
-    Uni<?> giveUp(Step step, RawRecord record, Throwable failure) {
-        if (step instanceof OnFailure.Stop) {
-            return Uni.createFrom().failure(failure);
+    void giveUp(Step step, RawRecord record, AckLedger ledger, Throwable failure, Consumer<@Nullable Throwable> onEnd) {
+        if (step instanceof OnFailure.DeadLetter letter) {
+            writeLetter(letter, record, ledger, failure, new OnFailure.History(), onEnd);
+        } else if (step instanceof OnFailure.Stop) {
+            onEnd.accept(failures.stop(record, 1, failure));
+        } else {
+            failures.report(step, record, failure);
+            onEnd.accept(null);
         }
-        Uni<?> written = step instanceof OnFailure.DeadLetter letter
-                ? bridge.uni(user, () -> deadLetters.writeOne(letter(letter.topic(), record, failure)))
-                : Uni.createFrom().voidItem();
-        return written.invoke(() -> failures.report(step, record, failure));
     }
 
-    /**
-     * Builds a dead letter. Its headers have the names that SmallRye's connector uses, so that the same tools can read
-     * them.
-     */
-    static Outgoing letter(String topic, RawRecord record, Throwable failure) {
-        List<Header> headers = new ArrayList<>(List.of(record.headers().toArray()));
-        headers.add(
-                header("dead-letter-exception-class-name", failure.getClass().getName()));
-        headers.add(header("dead-letter-reason", String.valueOf(failure.getMessage())));
-        headers.add(header("dead-letter-topic", record.topic()));
-        headers.add(header("dead-letter-partition", Integer.toString(record.partition())));
-        headers.add(header("dead-letter-offset", Long.toString(record.offset())));
-        return new Outgoing(
-                topic,
-                null,
-                record.timestamp(),
-                Utils.toNullableArray(record.key()),
-                Utils.toNullableArray(record.value()),
-                headers.toArray(new Header[0]));
+    /** Writes a dead letter. It waits for the end of an outage, unless the record goes to the partition's next owner. */
+    private void writeLetter(
+            OnFailure.DeadLetter step,
+            RawRecord record,
+            AckLedger ledger,
+            Throwable failure,
+            OnFailure.History writes,
+            Consumer<@Nullable Throwable> onEnd) {
+        Uni<?> written = DeadLetters.sendFirstThatFits(
+                letters(step.topic(), record, failure), letter -> bridge.uni(user, () -> deadLetters.writeOne(letter)));
+        run(written, cause -> {
+            if (cause == null) {
+                failures.report(step, record, failure);
+                onEnd.accept(null);
+            } else if (ledger.isLost()) {
+                onEnd.accept(null); // a lost partition ignores the acknowledgement
+            } else if (DeadLetters.isRetriable(cause)
+                    && writes.add(OnFailure.OUTAGE, cause) instanceof OnFailure.Retry retry) {
+                failures.report(retry, record, cause);
+                after(retry.pause(), () -> writeLetter(step, record, ledger, failure, writes, onEnd));
+            } else {
+                onEnd.accept(failures.unwritten(record, failure, step.topic(), cause));
+            }
+        });
     }
 
-    private static Header header(String name, String value) {
-        return new RecordHeader(name, value.getBytes(UTF_8));
+    /** Builds the dead letters to try for a record, from the one with the most headers to the one with the fewest. */
+    static List<Outgoing> letters(String topic, RawRecord record, Throwable failure) {
+        byte[] key = Utils.toNullableArray(record.key());
+        byte[] value = Utils.toNullableArray(record.value());
+        return DeadLetters.headers(record.headers(), record.topicPartition(), record.offset(), failure).stream()
+                .map(headers ->
+                        new Outgoing(topic, null, record.timestamp(), key, value, headers.toArray(new Header[0])))
+                .toList();
     }
 }

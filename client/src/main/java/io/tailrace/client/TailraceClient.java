@@ -122,7 +122,7 @@ public final class TailraceClient {
     }
 
     /**
-     * Checks whether the brokers respond, and reports the lag of this client's streams. It always completes within a
+     * Checks whether the brokers respond, and reports the lag of this client's streams and those that have failed. It always completes within a
      * few seconds, so a readiness probe can wait for it.
      */
     public Uni<ClientHealth> health() {

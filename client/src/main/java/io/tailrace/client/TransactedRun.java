@@ -9,6 +9,7 @@ import io.tailrace.client.OnFailure.Step;
 import io.tailrace.client.Processing.Plan;
 import io.tailrace.client.internal.consume.AckLedger;
 import io.tailrace.client.internal.consume.GroupMember;
+import io.tailrace.client.internal.produce.Outgoing;
 import io.tailrace.client.internal.records.RawRecord;
 import io.tailrace.client.internal.runtime.Retries;
 import io.tailrace.client.internal.transaction.Transactor.Transaction;
@@ -28,6 +29,7 @@ import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.errors.OutOfOrderSequenceException;
 import org.apache.kafka.common.errors.ProducerFencedException;
+import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TransactionAbortableException;
 import org.jspecify.annotations.Nullable;
@@ -353,17 +355,38 @@ final class TransactedRun<L, W> {
         if (!open.isOpen()) {
             return; // the next transaction writes the output again
         }
+        WorkCall.Letter letter = call.letter();
         if (result.succeeded()) {
             call.acknowledged(output, result.result());
             write(call);
             wake(call.task.backlog);
-        } else if (isRetriable(result.cause())
-                || result.cause() instanceof ProducerFencedException
-                || call.isGivenUp()) {
+        } else if (isRetriable(result.cause()) || result.cause() instanceof ProducerFencedException) {
             open.fail(result.cause());
+        } else if (letter != null) {
+            letterFailed(call.task, letter, result.cause());
         } else {
             failed(call, result.cause());
         }
+    }
+
+    /** Aborts the transaction, and tries a smaller dead letter in the next one if that may help. */
+    private void letterFailed(Task task, WorkCall.Letter letter, Throwable cause) {
+        discardCall(task);
+        task.backlog.failed(task);
+        List<Outgoing> smaller = letter.choices().subList(1, letter.choices().size());
+        if (cause instanceof RecordTooLargeException && !smaller.isEmpty()) {
+            giveUp(task, new WorkCall.Letter(letter.topic(), letter.failure(), smaller));
+        } else {
+            end.tryFail(records.failures().unwritten(task.records.get(0), letter.failure(), letter.topic(), cause));
+        }
+        wake(task.backlog);
+    }
+
+    private void giveUp(Task task, WorkCall.@Nullable Letter letter) {
+        WorkCall last = new WorkCall(task, records, this::sent);
+        last.giveUp(letter);
+        task.call = last;
+        task.backlog.offerAgain(task);
     }
 
     private void discardCall(Task task) {
@@ -392,7 +415,7 @@ final class TransactedRun<L, W> {
         Step step = task.failures.add(onFailure, failure);
         RawRecord first = task.records.get(0);
         if (step instanceof OnFailure.Stop) {
-            end.tryFail(failure);
+            end.tryFail(records.failures().stop(first, task.records.size(), failure));
         } else if (step instanceof Retry retry) {
             records.failures().report(step, first, failure);
             task.isPaused = true;
@@ -407,13 +430,12 @@ final class TransactedRun<L, W> {
             task.backlog.offerAgain(task);
         } else {
             records.failures().report(step, first, failure);
-            WorkCall last = new WorkCall(task, records, this::sent);
-            last.giveUp(
+            giveUp(
+                    task,
                     step instanceof OnFailure.DeadLetter letter
-                            ? RecordWork.letter(letter.topic(), first, failure)
+                            ? new WorkCall.Letter(
+                                    letter.topic(), failure, RecordWork.letters(letter.topic(), first, failure))
                             : null);
-            task.call = last;
-            task.backlog.offerAgain(task);
         }
         wake(task.backlog);
     }

@@ -47,6 +47,13 @@ final class WorkCall implements OpenTransaction.Target {
         }
     }
 
+    /**
+     * The dead letter of a call that a failure rule has completed.
+     *
+     * @param choices the letter to write, followed by smaller ones in case it is too large
+     */
+    record Letter(String topic, Throwable failure, List<Outgoing> choices) {}
+
     final Backlog.Task task;
 
     /**
@@ -72,6 +79,7 @@ final class WorkCall implements OpenTransaction.Target {
     private int responded;
     private boolean hasReturned;
     private boolean isGivenUp;
+    private @Nullable Letter letter;
     private boolean isStale;
     private boolean isChained;
     private volatile boolean hasOffset;
@@ -124,13 +132,19 @@ final class WorkCall implements OpenTransaction.Target {
      * Completes this call on behalf of a failure rule. Its only output is the dead letter, or nothing if the record is
      * skipped.
      */
-    void giveUp(@Nullable Outgoing letter) {
+    void giveUp(@Nullable Letter letter) {
+        this.letter = letter;
         if (letter != null) {
             submitted.incrementAndGet();
-            outputs.add(Output.of(letter));
+            outputs.add(Output.of(letter.choices().get(0)));
         }
         isGivenUp = true;
         hasReturned = true;
+    }
+
+    @Nullable
+    Letter letter() {
+        return letter;
     }
 
     boolean isGivenUp() {

@@ -63,4 +63,9 @@ final class Apis {
                         .setMaxVersion((short) api.newest())));
         return versions;
     }
+
+    /** Lowers the newest version of an API, as an older broker would have it. */
+    void limit(ApiKeys key, int newest) {
+        all.computeIfPresent(key, (same, api) -> new Api(api.oldest(), newest, api.handler()));
+    }
 }

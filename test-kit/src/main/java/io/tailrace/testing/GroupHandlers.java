@@ -113,7 +113,7 @@ final class GroupHandlers {
         apis.add(ApiKeys.DESCRIBE_GROUPS, 0, 5, this::describeClassic);
         apis.add(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, this::describeConsumers);
         apis.add(ApiKeys.FIND_COORDINATOR, 0, 4, this::find);
-        apis.add(ApiKeys.OFFSET_COMMIT, 5, 9, this::commit);
+        apis.add(ApiKeys.OFFSET_COMMIT, 5, 10, this::commit);
         apis.add(ApiKeys.OFFSET_FETCH, 8, 9, this::fetch);
         apis.add(ApiKeys.LIST_GROUPS, 0, 5, this::list);
         apis.add(ApiKeys.DELETE_GROUPS, 0, 2, this::delete);
@@ -216,6 +216,7 @@ final class GroupHandlers {
 
     private OffsetCommitResponseData commit(Caller caller, OffsetCommitRequestData request)
             throws InterruptedException {
+        request.topics().forEach(topic -> topic.setName(topics.name(topic.name(), topic.topicId())));
         List<Position> positions = new ArrayList<>();
         request.topics().forEach(topic -> topic.partitions()
                 .forEach(each -> positions.add(new Position(
@@ -237,12 +238,16 @@ final class GroupHandlers {
                         offsets));
         OffsetCommitResponseData response = new OffsetCommitResponseData();
         request.topics().forEach(topic -> {
-            OffsetCommitResponseTopic answers = new OffsetCommitResponseTopic().setName(topic.name());
+            OffsetCommitResponseTopic answers =
+                    new OffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
             response.topics().add(answers);
             topic.partitions().forEach(each -> answers.partitions()
                     .add(new OffsetCommitResponsePartition()
                             .setPartitionIndex(each.partitionIndex())
-                            .setErrorCode(error(errors, topic.name(), each.partitionIndex()))));
+                            .setErrorCode(
+                                    topic.name().isEmpty()
+                                            ? Errors.UNKNOWN_TOPIC_ID.code()
+                                            : error(errors, topic.name(), each.partitionIndex()))));
         });
         return response;
     }

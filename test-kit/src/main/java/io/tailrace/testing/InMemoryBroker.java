@@ -23,6 +23,7 @@ import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -59,6 +60,7 @@ public final class InMemoryBroker implements AutoCloseable {
     private final BrokerLock broker = new BrokerLock();
     private final MemoryTopics topics = new MemoryTopics();
     private final Faults faults = new Faults();
+    private final Apis apis = new Apis();
     private final List<TestMember> members = new CopyOnWriteArrayList<>();
     private final GroupHandlers groups;
     private final TransactionHandlers transactions;
@@ -66,7 +68,6 @@ public final class InMemoryBroker implements AutoCloseable {
     private @Nullable WebPort web;
 
     private InMemoryBroker() {
-        Apis apis = new Apis();
         groups = new GroupHandlers(broker, topics, apis, () -> members.forEach(TestMember::report));
         transactions = new TransactionHandlers(broker, topics, groups, apis);
         new RecordHandlers(broker, topics, transactions, faults, apis);
@@ -124,6 +125,17 @@ public final class InMemoryBroker implements AutoCloseable {
             throw outcome.error().exception(outcome.message());
         }
         broker.change(() -> topics.put(topic, partitions, settings));
+    }
+
+    /** Deletes a topic with its records and the groups' offsets for it. Does nothing if there is no such topic. */
+    public void deleteTopic(String topic) {
+        broker.change(() -> {
+            TopicImage known = topics.find(topic);
+            if (known != null) {
+                topics.delete(known);
+                groups.drop(Map.of(known.id(), topic));
+            }
+        });
     }
 
     /** Writes a record, as another application would. Records with equal keys go to the same partition. */
@@ -311,6 +323,13 @@ public final class InMemoryBroker implements AutoCloseable {
     private void addFault(String topic, Faults.Fault fault) {
         broker.change(() -> {
             faults.add(topic, fault);
+        });
+    }
+
+    /** Lowers the newest version of an API. Call it before a client connects. */
+    void limitVersion(ApiKeys api, int newest) {
+        broker.change(() -> {
+            apis.limit(api, newest);
         });
     }
 

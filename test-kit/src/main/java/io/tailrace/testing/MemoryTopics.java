@@ -37,6 +37,11 @@ final class MemoryTopics {
         return image.topics().get(name);
     }
 
+    /** Returns the name of a topic that a request gives by name or by id; empty if the id is unknown. */
+    String name(String name, Uuid id) {
+        return name.isEmpty() ? image.topicNames().getOrDefault(id, "") : name;
+    }
+
     @Nullable
     MemoryPartition log(String topic, int partition) {
         return logs.get(new TopicPartition(topic, partition));

@@ -57,9 +57,9 @@ final class RecordHandlers {
         this.topics = topics;
         this.transactions = transactions;
         this.faults = faults;
-        // Later versions use topic ids, or a new producer epoch for each transaction.
+        // Later versions of Produce use a new producer epoch for each transaction.
         apis.add(ApiKeys.PRODUCE, 3, 11, this::produce);
-        apis.add(ApiKeys.FETCH, 4, 12, this::fetch);
+        apis.add(ApiKeys.FETCH, 4, 13, this::fetch);
         apis.add(ApiKeys.LIST_OFFSETS, 1, 7, this::offsets);
         apis.add(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 2, 4, this::epochEnds);
         apis.add(ApiKeys.DELETE_RECORDS, 0, 2, this::deleteRecords);
@@ -139,11 +139,16 @@ final class RecordHandlers {
         int bytes = 0;
         boolean isRefused = false;
         for (FetchTopic topic : request.topics()) {
-            FetchableTopicResponse answers = new FetchableTopicResponse().setTopic(topic.topic());
+            FetchableTopicResponse answers =
+                    new FetchableTopicResponse().setTopic(topic.topic()).setTopicId(topic.topicId());
+            String name = topics.name(topic.topic(), topic.topicId());
             response.responses().add(answers);
             for (FetchPartition asked : topic.partitions()) {
                 int room = Math.min(asked.partitionMaxBytes(), request.maxBytes() - bytes);
-                PartitionData data = read(topics.log(topic.topic(), asked.partition()), asked, request, room, bytes);
+                PartitionData data = read(topics.log(name, asked.partition()), asked, request, room, bytes);
+                if (name.isEmpty()) {
+                    data.setErrorCode(Errors.UNKNOWN_TOPIC_ID.code());
+                }
                 answers.partitions().add(data.setPartitionIndex(asked.partition()));
                 isRefused |= data.errorCode() != Errors.NONE.code();
                 bytes += data.records() == null ? 0 : data.records().sizeInBytes();

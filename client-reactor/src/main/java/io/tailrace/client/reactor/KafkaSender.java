@@ -57,7 +57,7 @@ public interface KafkaSender<K, V> {
      *
      * <p>Both {@code sender.close();} and {@code sender.send(records).then(sender.close())} work. Closing starts at once, unless {@link #send}
      * has returned a stream that has no subscriber yet. Then it starts with a subscription to the result, or when no stream is running
-     * after 30 seconds.
+     * after 30 seconds. If the JVM exits meanwhile, it waits for the records, at most for the close timeout.
      *
      * @return completes when the connections are closed
      */

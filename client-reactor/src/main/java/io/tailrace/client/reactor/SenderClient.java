@@ -3,12 +3,18 @@ package io.tailrace.client.reactor;
 
 import io.tailrace.client.Producer;
 import io.tailrace.client.TailraceClient;
+import io.vertx.core.Context;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /**
  * The client of a sender, and the rules for closing it.
@@ -18,7 +24,11 @@ import reactor.core.publisher.Mono;
  */
 final class SenderClient<K, V> {
 
+    private static final Logger log = LoggerFactory.getLogger(KafkaSender.class);
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
+
+    /** How long an exiting JVM waits beyond the close timeout, so that streams can report their failures. */
+    private static final Duration EXIT_MARGIN = Duration.ofSeconds(2);
 
     private final SenderOptions<K, V> options;
 
@@ -28,6 +38,9 @@ final class SenderClient<K, V> {
     private TailraceClient client;
     private Producer<K, V> producer;
     private Mono<Void> closing = Mono.empty();
+    /** Holds up the exit of the JVM from a call of {@code close} until the client is closed. */
+    private @Nullable Thread exitHook;
+
     private int unsubscribedStreams;
     private int runningStreams;
     private boolean isOpen = true;
@@ -79,15 +92,72 @@ final class SenderClient<K, V> {
 
     private synchronized void terminated() {
         runningStreams--;
+        notifyAll();
     }
 
-    synchronized Mono<Void> close() {
-        if (unsubscribedStreams == 0) {
-            closeClient();
-        } else {
-            closeWhenIdle();
+    Mono<Void> close() {
+        boolean isExiting;
+        synchronized (this) {
+            isExiting = isOpen && !addExitHook();
+            if (unsubscribedStreams == 0) {
+                closeClient();
+            } else {
+                closeWhenIdle();
+            }
+            isExiting &= !isOpen;
+        }
+        if (isExiting && !Context.isOnEventLoopThread() && !Schedulers.isInNonBlockingThread()) {
+            awaitClosed(); // the caller may be a shutdown hook, and nothing else would wait
         }
         return Mono.defer(this::closeForGood);
+    }
+
+    /** Returns false if the JVM is exiting already. */
+    private boolean addExitHook() {
+        try {
+            if (exitHook == null) {
+                Thread hook = new Thread(this::awaitClosed, "tailrace-sender-close");
+                Runtime.getRuntime().addShutdownHook(hook);
+                exitHook = hook;
+            }
+            return true;
+        } catch (IllegalStateException exiting) {
+            return false;
+        }
+    }
+
+    private synchronized void removeExitHook() {
+        try {
+            if (exitHook != null && !isOpen) {
+                Runtime.getRuntime().removeShutdownHook(exitHook);
+                exitHook = null;
+            }
+        } catch (IllegalStateException exiting) {
+            // The hook is running, and ends by itself.
+        }
+    }
+
+    /** Blocks until the records in flight are written or have failed. The client's threads may be daemons. */
+    private void awaitClosed() {
+        try {
+            closeForGood()
+                    .timeout(options.closeTimeout())
+                    .onErrorComplete(TimeoutException.class)
+                    .block();
+            awaitStreams();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private synchronized void awaitStreams() throws InterruptedException {
+        long endNanos = System.nanoTime() + EXIT_MARGIN.toNanos();
+        while (runningStreams > 0 && endNanos - System.nanoTime() > 0) {
+            TimeUnit.NANOSECONDS.timedWait(this, endNanos - System.nanoTime());
+        }
+        if (runningStreams > 0) {
+            log.warn("the program exits before {} streams of a closed sender have ended", runningStreams);
+        }
     }
 
     private synchronized Mono<Void> closeForGood() {
@@ -114,7 +184,7 @@ final class SenderClient<K, V> {
             isOpen = false;
             closing = Mono.when(closing, Monos.<Void>of(client.close(options.closeTimeout())))
                     .cache();
-            closing.subscribe();
+            closing.doFinally(signal -> removeExitHook()).subscribe();
         }
     }
 }

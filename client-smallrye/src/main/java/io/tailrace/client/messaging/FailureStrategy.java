@@ -1,22 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.messaging;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
 import io.tailrace.client.Delivery;
 import io.tailrace.client.Producer;
 import io.tailrace.client.TailraceClient;
-import java.util.ArrayList;
+import io.tailrace.client.internal.consume.RecordFailures;
+import io.tailrace.client.internal.produce.DeadLetters;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.header.Header;
-import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,7 +59,7 @@ final class FailureStrategy {
      */
     CompletionStage<Void> apply(List<Delivery<byte[], byte[]>> deliveries, Throwable cause) {
         Uni<?> applied = kind == Kind.FAIL
-                ? Uni.createFrom().failure(cause)
+                ? Uni.createFrom().failure(() -> withPosition(deliveries, cause))
                 : Multi.createFrom()
                         .iterable(deliveries)
                         .onItem()
@@ -71,41 +70,40 @@ final class FailureStrategy {
         return applied.onFailure().invoke(this::endChannel).replaceWithVoid().subscribeAsCompletionStage();
     }
 
+    private static Throwable withPosition(List<Delivery<byte[], byte[]>> deliveries, Throwable cause) {
+        ConsumerRecord<byte[], byte[]> first = deliveries.get(0).record();
+        RecordFailures.attach(partition(first), first.offset(), deliveries.size(), cause);
+        return cause;
+    }
+
+    private static TopicPartition partition(ConsumerRecord<?, ?> record) {
+        return new TopicPartition(record.topic(), record.partition());
+    }
+
     private Uni<Void> setAside(ConsumerRecord<byte[], byte[]> record, Throwable cause) {
         if (kind == Kind.IGNORE) {
             log.warn("offset {} of {}-{} is skipped", record.offset(), record.topic(), record.partition(), cause);
             return Uni.createFrom().voidItem();
         }
-        return deadLetters
-                .send(letter(record, cause))
-                .replaceWithVoid()
+        String topic = channel.text("dead-letter-queue.topic", "dead-letter-topic-" + channel.plainName());
+        return DeadLetters.sendFirstThatFits(
+                        DeadLetters.headers(record.headers(), partition(record), record.offset(), cause),
+                        headers -> deadLetters.send(
+                                new ProducerRecord<>(topic, null, record.key(), record.value(), headers)))
+                .onFailure(DeadLetters::isRetriable)
+                .retry()
+                .withBackOff(Duration.ofMillis(100), Duration.ofSeconds(5))
+                .indefinitely()
+                .onFailure()
+                .transform(unwritten ->
+                        RecordFailures.unwritten(partition(record), record.offset(), cause, topic, unwritten))
                 .invoke(() -> log.warn(
                         "channel {}: offset {} of {}-{} goes to the dead letter queue: {}",
                         channel.name(),
                         record.offset(),
                         record.topic(),
                         record.partition(),
-                        cause.toString()));
-    }
-
-    /** Returns a dead letter with the headers that SmallRye's connector writes. */
-    private ProducerRecord<byte[], byte[]> letter(ConsumerRecord<byte[], byte[]> record, Throwable cause) {
-        List<Header> headers = new ArrayList<>(List.of(record.headers().toArray()));
-        headers.add(header("dead-letter-exception-class-name", cause.getClass().getName()));
-        headers.add(header("dead-letter-reason", String.valueOf(cause.getMessage())));
-        headers.add(header("dead-letter-topic", record.topic()));
-        headers.add(header("dead-letter-partition", Integer.toString(record.partition())));
-        headers.add(header("dead-letter-offset", Long.toString(record.offset())));
-        return new ProducerRecord<>(
-                channel.text("dead-letter-queue.topic", "dead-letter-topic-" + channel.plainName()),
-                null,
-                record.key(),
-                record.value(),
-                headers);
-    }
-
-    private static Header header(String name, String value) {
-        return new RecordHeader(name, value.getBytes(UTF_8));
+                        RecordFailures.describe(cause)));
     }
 
     void endChannel(Throwable cause) {

@@ -3,6 +3,7 @@ package io.tailrace.client.messaging;
 
 import io.tailrace.client.Delivery;
 import io.tailrace.client.OpenTransaction;
+import io.tailrace.client.internal.produce.SendTimeoutException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -40,6 +41,9 @@ final class Receipt {
     }
 
     CompletionStage<Void> nack(Throwable cause) {
+        if (SendTimeoutException.isRetriableSend(cause)) {
+            aborted(true); // an outage of the brokers is not the record's fault
+        }
         return ignoresNack ? CompletableFuture.completedFuture(null) : strategy.apply(deliveries, cause);
     }
 
@@ -48,7 +52,7 @@ final class Receipt {
     }
 
     /**
-     * Delivers the records again after an aborted transaction, unless their nack will write them to the dead letter queue.
+     * Delivers the records again after an aborted transaction or a failed send, unless their nack will write them to the dead letter queue.
      *
      * @param isTransient true if the same transaction may succeed later
      */

@@ -184,7 +184,9 @@ public class TailraceConnector implements InboundConnector, OutboundConnector, H
         ClientHealth last = health.get(source.client());
         return Optional.ofNullable(source.incoming())
                 .flatMap(IncomingChannel::failure)
-                .or(() -> last == null ? Optional.of("no broker has responded yet") : last.trouble());
+                .or(() -> last == null
+                        ? Optional.of("no broker has responded yet")
+                        : last.trouble().filter(any -> !last.isReachable()));
     }
 
     /** Closes the connector when the application stops. */

@@ -15,7 +15,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
 /** Fetches the end offsets of the streams' partitions, and computes their lag. It runs only on the client's context. */
 public final class HealthCheck {
@@ -45,11 +48,25 @@ public final class HealthCheck {
         Future<?> reached = ends.isEmpty()
                 ? Retries.within(vertx, TIMEOUT, brokers.reach())
                 : Future.join(List.copyOf(ends.values()));
-        return reached.transform(done -> Future.succeededFuture(new ClientHealth(
-                Optional.ofNullable(done.cause()).map(HealthCheck::explain),
+        return reached.transform(done -> Future.succeededFuture(health(
+                done.cause(),
                 reading.stream()
                         .map(one -> withLag(one, ends.getOrDefault(one.partition(), UNKNOWN)))
                         .toList())));
+    }
+
+    private ClientHealth health(@Nullable Throwable unreachable, List<Reading> reading) {
+        List<Lifecycle.Failure> failures = lifecycle.failures();
+        Optional<String> trouble = Stream.concat(
+                        Stream.ofNullable(unreachable).map(HealthCheck::explain),
+                        failures.stream()
+                                .map(failure -> "group " + failure.group() + " has stopped: " + failure.reason()))
+                .reduce((first, second) -> first + "; " + second);
+        return new ClientHealth(
+                trouble,
+                reading,
+                unreachable == null,
+                failures.stream().map(Lifecycle.Failure::group).collect(Collectors.toUnmodifiableSet()));
     }
 
     private static Reading withLag(Reading one, Future<Long> end) {

@@ -35,6 +35,7 @@ public final class AckLedger {
 
     private boolean isDelivering = true;
     private boolean isLost;
+    private boolean isDiscarded;
     private boolean isInTransaction;
     private boolean isLateLogged;
     private final Promise<Void> idle = Promise.promise();
@@ -217,6 +218,14 @@ public final class AckLedger {
         idle.tryComplete();
     }
 
+    /** Like {@link #lose}, for a partition of a deleted topic. Its position is never committed. */
+    void discard() {
+        synchronized (this) {
+            isDiscarded = true;
+        }
+        lose();
+    }
+
     /** Returns true on the first call only, so that late acknowledgements are logged once. */
     public synchronized boolean isFirstLate() {
         boolean isFirst = !isLateLogged;
@@ -230,7 +239,7 @@ public final class AckLedger {
     }
 
     public synchronized boolean isDirty() {
-        return !isInTransaction && position() > committed;
+        return !isInTransaction && !isDiscarded && position() > committed;
     }
 
     public synchronized boolean isLost() {

@@ -5,6 +5,7 @@ import io.tailrace.client.ClientOptions;
 import io.tailrace.client.Start;
 import io.tailrace.client.internal.consume.FetchBuffer.Part;
 import io.tailrace.client.internal.net.Brokers;
+import io.tailrace.client.internal.net.Brokers.TopicView;
 import io.tailrace.client.internal.net.Connections.Use;
 import io.tailrace.client.internal.records.PackedRecords;
 import io.tailrace.client.internal.runtime.Retries;
@@ -21,8 +22,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -52,7 +55,8 @@ public final class Fetcher {
     }
 
     private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.Fetcher");
-    private static final int FETCH_VERSION = 12;
+    private static final int FETCH_BY_NAME_VERSION = 12;
+    private static final int FETCH_BY_ID_VERSION = 13;
     private static final int WAIT_MS = 500;
     private static final int PARTITION_BYTES = 1 << 20;
     private static final long PAUSE_MS = 50;
@@ -69,7 +73,11 @@ public final class Fetcher {
     private final FetchBuffer arrived;
     private final Runnable arrival;
     private final Consumer<Throwable> failure;
+    private final BiConsumer<String, TopicView> recreated;
     private final Use fetches = new Use("fetch");
+
+    /** For each topic, the id of the log to which the offsets of its cursors refer. */
+    private final Map<String, Uuid> topicIds = new HashMap<>();
 
     /** The nodes with a fetch in flight. */
     private final Set<Integer> asked = new HashSet<>();
@@ -88,6 +96,7 @@ public final class Fetcher {
      * @param arrived receives the fetched records
      * @param arrival called when records have arrived, or a partition has reached its end offset
      * @param failure called with a permanent error
+     * @param recreated called when a topic has a new id. It must remove the topic's cursors and {@link #bind} that id
      */
     Fetcher(
             Vertx vertx,
@@ -97,7 +106,8 @@ public final class Fetcher {
             Map<TopicPartition, PartitionCursor> cursors,
             FetchBuffer arrived,
             Runnable arrival,
-            Consumer<Throwable> failure) {
+            Consumer<Throwable> failure,
+            BiConsumer<String, TopicView> recreated) {
         this.vertx = vertx;
         this.brokers = brokers;
         this.offsets = new OffsetLookup(brokers);
@@ -107,6 +117,22 @@ public final class Fetcher {
         this.arrived = arrived;
         this.arrival = arrival;
         this.failure = failure;
+        this.recreated = recreated;
+    }
+
+    /** Sets the id of the log to which the topic's offsets refer. An unknown id is ignored. */
+    void bind(String topic, Uuid id) {
+        if (!id.equals(Uuid.ZERO_UUID)) {
+            topicIds.put(topic, id);
+        }
+    }
+
+    Uuid topicId(String topic) {
+        return topicIds.getOrDefault(topic, Uuid.ZERO_UUID);
+    }
+
+    boolean follows(String topic) {
+        return topic.equals(followedTopic);
     }
 
     /**
@@ -134,6 +160,7 @@ public final class Fetcher {
             if (cursor.isBusy || cursor.isPaused) {
                 continue;
             }
+            checkTopicId(cursor.partition.topic());
             Integer leader = brokers.leader(cursor.partition);
             if (leader == null) {
                 findLeader(cursor);
@@ -145,6 +172,16 @@ public final class Fetcher {
             }
         }
         byLeader.forEach(this::fetch);
+    }
+
+    /** Invalidates metadata with another id. Either it is outdated or the topic was recreated; a new lookup decides. */
+    private void checkTopicId(String topic) {
+        Uuid cached = brokers.topicId(topic);
+        if (Brokers.isOtherTopic(topicId(topic), cached)) {
+            brokers.forget(topic);
+        } else {
+            bind(topic, cached);
+        }
     }
 
     private void grow() {
@@ -179,7 +216,11 @@ public final class Fetcher {
                 } else {
                     fetchIn(LONG_PAUSE_MS);
                 }
-            } else if (cursor.partition.partition() < asked.result().leaders().size()) {
+            } else if (!cursor.isOver
+                    && Brokers.isOtherTopic(topicId(topic), asked.result().id())) {
+                recreated.accept(topic, asked.result());
+            } else if (cursor.isOver
+                    || cursor.partition.partition() < asked.result().leaders().size()) {
                 cursor.missingSinceMs = 0;
                 fetchIn(PAUSE_MS);
             } else {
@@ -209,9 +250,13 @@ public final class Fetcher {
     private void fetch(int leader, List<PartitionCursor> fetched) {
         asked.add(leader);
         fetched.forEach(cursor -> cursor.isBusy = true);
+        FetchRequestData request = request(fetched);
+        Map<Uuid, String> names = new HashMap<>();
+        request.topics().forEach(topic -> names.put(topic.topicId(), topic.topic()));
+        int version = names.containsKey(Uuid.ZERO_UUID) ? FETCH_BY_NAME_VERSION : FETCH_BY_ID_VERSION;
         brokers.node(leader, fetches)
-                .compose(connection -> connection.<FetchResponseData>ask(request(fetched), FETCH_VERSION))
-                .map(response -> read(response, fetched))
+                .compose(connection -> connection.<FetchResponseData>ask(request, version))
+                .map(response -> read(response, fetched, names))
                 .onComplete(done -> {
                     asked.remove(leader);
                     if (ended) {
@@ -237,13 +282,14 @@ public final class Fetcher {
 
     private FetchRequestData request(List<PartitionCursor> fetched) {
         Map<String, FetchTopic> topics = new LinkedHashMap<>();
-        fetched.forEach(
-                cursor -> topics.computeIfAbsent(cursor.partition.topic(), name -> new FetchTopic().setTopic(name))
-                        .partitions()
-                        .add(new FetchPartition()
-                                .setPartition(cursor.partition.partition())
-                                .setFetchOffset(cursor.offset)
-                                .setPartitionMaxBytes(PARTITION_BYTES)));
+        fetched.forEach(cursor -> topics.computeIfAbsent(
+                        cursor.partition.topic(),
+                        name -> new FetchTopic().setTopic(name).setTopicId(topicId(name)))
+                .partitions()
+                .add(new FetchPartition()
+                        .setPartition(cursor.partition.partition())
+                        .setFetchOffset(cursor.offset)
+                        .setPartitionMaxBytes(PARTITION_BYTES)));
         return new FetchRequestData()
                 .setMaxWaitMs(WAIT_MS)
                 .setMinBytes(1)
@@ -252,7 +298,7 @@ public final class Fetcher {
                 .setTopics(List.copyOf(topics.values()));
     }
 
-    private Deque<Part> read(FetchResponseData response, List<PartitionCursor> fetched) {
+    private Deque<Part> read(FetchResponseData response, List<PartitionCursor> fetched, Map<Uuid, String> names) {
         if (response.errorCode() != Errors.NONE.code()) {
             throw Errors.forCode(response.errorCode()).exception();
         }
@@ -260,8 +306,9 @@ public final class Fetcher {
         fetched.forEach(cursor -> waiting.put(cursor.partition, cursor));
         Deque<Part> parts = new ArrayDeque<>();
         for (FetchableTopicResponse topic : response.responses()) {
+            String name = topic.topic().isEmpty() ? names.getOrDefault(topic.topicId(), "") : topic.topic();
             for (PartitionData data : topic.partitions()) {
-                PartitionCursor cursor = waiting.remove(new TopicPartition(topic.topic(), data.partitionIndex()));
+                PartitionCursor cursor = waiting.remove(new TopicPartition(name, data.partitionIndex()));
                 if (cursor != null && !cursor.isOver) {
                     read(cursor, data, parts);
                 }
@@ -305,10 +352,14 @@ public final class Fetcher {
      */
     private void reposition(PartitionCursor cursor) {
         cursor.isBusy = true;
-        offsets.find(cursor.partition, Start.earliest())
-                .compose(first -> cursor.offset < first
-                        ? Future.succeededFuture(first)
-                        : offsets.find(cursor.partition, Start.latest()).map(end -> beyond(cursor, first, end)))
+        String topic = cursor.partition.topic();
+        // On brokers that fetch by name, this error may be the only sign of a recreated topic. The next fetch handles
+        // it.
+        brokers.forget(topic);
+        brokers.topic(topic, false)
+                .compose(now -> Brokers.isOtherTopic(topicId(topic), now.id())
+                        ? Future.succeededFuture(cursor.offset)
+                        : validOffset(cursor))
                 .onComplete(found -> {
                     cursor.isBusy = false;
                     if (found.succeeded()) {
@@ -321,6 +372,13 @@ public final class Fetcher {
                         fetchIn(LONG_PAUSE_MS);
                     }
                 });
+    }
+
+    private Future<Long> validOffset(PartitionCursor cursor) {
+        return offsets.find(cursor.partition, Start.earliest())
+                .compose(first -> cursor.offset < first
+                        ? Future.succeededFuture(first)
+                        : offsets.find(cursor.partition, Start.latest()).map(end -> beyond(cursor, first, end)));
     }
 
     private long beyond(PartitionCursor cursor, long first, long end) {

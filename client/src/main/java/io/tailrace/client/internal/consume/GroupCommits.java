@@ -3,6 +3,7 @@ package io.tailrace.client.internal.consume;
 
 import io.tailrace.client.Start;
 import io.tailrace.client.internal.consume.GroupProtocol.MemberHandle;
+import io.tailrace.client.internal.net.Api;
 import io.tailrace.client.internal.net.Brokers;
 import io.tailrace.client.internal.net.Connection;
 import io.tailrace.client.internal.produce.PartitionQueue.Identity;
@@ -11,15 +12,20 @@ import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.errors.UnstableOffsetCommitException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
@@ -45,6 +51,7 @@ import org.jspecify.annotations.Nullable;
 public final class GroupCommits {
 
     private static final int OFFSET_COMMIT_VERSION = 9;
+    private static final int OFFSET_COMMIT_BY_ID_VERSION = 10;
     private static final int OFFSET_FETCH_VERSION = 9;
     private static final int OFFSET_FETCH_OF_ONE_VERSION = 7;
     private static final int TXN_OFFSET_COMMIT_VERSION = 3;
@@ -66,6 +73,20 @@ public final class GroupCommits {
 
     /** The offset at which a member starts a partition. */
     record Position(long offset, boolean isCommitted) {}
+
+    /**
+     * The topics to which a member's offsets refer.
+     *
+     * @param ids returns the id of a topic, or {@link Uuid#ZERO_UUID}
+     * @param onRecreated receives the name and new id of a topic that a commit finds recreated
+     */
+    record KnownTopics(Function<String, Uuid> ids, BiConsumer<String, Uuid> onRecreated) {
+        Map<String, Uuid> idsOf(Collection<TopicPartition> partitions) {
+            Map<String, Uuid> all = new HashMap<>();
+            partitions.forEach(partition -> all.computeIfAbsent(partition.topic(), ids));
+            return all;
+        }
+    }
 
     /** @param late the partitions that cannot start yet, each with the cause */
     record StartOffsets(Map<TopicPartition, Position> positions, Map<TopicPartition, Throwable> late) {}
@@ -221,8 +242,12 @@ public final class GroupCommits {
     /**
      * Commits the positions of the ledgers. Fails if the coordinator rejects any partition; the next commit includes
      * that partition again.
+     *
+     * @param isUrgent true if the request must be sent at once, although a coordinator that takes topics by name might
+     *     then store an offset of a deleted topic for its successor
      */
-    Future<Void> commit(Map<TopicPartition, AckLedger> ledgers, MemberHandle handle) {
+    Future<Void> commit(
+            Map<TopicPartition, AckLedger> ledgers, MemberHandle handle, KnownTopics known, boolean isUrgent) {
         Map<TopicPartition, Long> positions = new HashMap<>();
         ledgers.forEach((partition, ledger) -> {
             if (ledger.isDirty()) {
@@ -233,31 +258,83 @@ public final class GroupCommits {
             return Future.succeededFuture();
         }
         Map<TopicPartition, AckLedger> mine = Map.copyOf(ledgers);
-        return brokers.coordinator(group)
-                .compose(connection -> connection.<OffsetCommitResponseData>ask(
-                        new OffsetCommitRequestData()
-                                .setGroupId(group)
-                                .setMemberId(handle.memberId())
-                                .setGroupInstanceId(handle.instanceId())
-                                .setGenerationIdOrMemberEpoch(handle.epoch())
-                                .setTopics(topics(positions)),
-                        OFFSET_COMMIT_VERSION))
-                .map(response -> {
-                    short refusal = Errors.NONE.code();
-                    for (var topic : response.topics()) {
-                        for (var partition : topic.partitions()) {
-                            TopicPartition key = new TopicPartition(topic.name(), partition.partitionIndex());
-                            AckLedger ledger = mine.get(key);
-                            if (partition.errorCode() != Errors.NONE.code()) {
-                                refusal = partition.errorCode();
-                            } else if (ledger != null) {
-                                ledger.committed(positions.getOrDefault(key, 0L));
-                            }
-                        }
+        Map<String, Uuid> ids = known.idsOf(positions.keySet());
+        return brokers.coordinator(group).compose(connection -> {
+            boolean hasIds = !ids.containsValue(Uuid.ZERO_UUID);
+            if (!hasIds || isUrgent || connection.supports(Api.OFFSET_COMMIT, OFFSET_COMMIT_BY_ID_VERSION)) {
+                return send(connection, positions, ids, mine, handle)
+                        .recover(failure -> failure instanceof UnknownTopicIdException
+                                ? deleted(connection, ids, known).transform(any -> Future.failedFuture(failure))
+                                : Future.failedFuture(failure));
+            }
+            return deleted(connection, ids, known).compose(deleted -> {
+                positions.keySet().removeIf(partition -> deleted.contains(partition.topic()));
+                return send(connection, positions, ids, mine, handle).compose(sent -> failIfAny(deleted));
+            });
+        });
+    }
+
+    private Future<Void> send(
+            Connection connection,
+            Map<TopicPartition, Long> positions,
+            Map<String, Uuid> ids,
+            Map<TopicPartition, AckLedger> ledgers,
+            MemberHandle handle) {
+        if (positions.isEmpty()) {
+            return Future.succeededFuture();
+        }
+        OffsetCommitRequestData request = new OffsetCommitRequestData()
+                .setGroupId(group)
+                .setMemberId(handle.memberId())
+                .setGroupInstanceId(handle.instanceId())
+                .setGenerationIdOrMemberEpoch(handle.epoch())
+                .setTopics(topics(positions));
+        Map<Uuid, String> names = new HashMap<>();
+        for (OffsetCommitRequestTopic topic : request.topics()) {
+            topic.setTopicId(ids.getOrDefault(topic.name(), Uuid.ZERO_UUID));
+            names.put(topic.topicId(), topic.name());
+        }
+        int version = names.containsKey(Uuid.ZERO_UUID) ? OFFSET_COMMIT_VERSION : OFFSET_COMMIT_BY_ID_VERSION;
+        return connection.<OffsetCommitResponseData>ask(request, version).map(response -> {
+            short refusal = Errors.NONE.code();
+            for (var topic : response.topics()) {
+                String name = topic.name().isEmpty() ? names.getOrDefault(topic.topicId(), "") : topic.name();
+                for (var partition : topic.partitions()) {
+                    TopicPartition key = new TopicPartition(name, partition.partitionIndex());
+                    AckLedger ledger = ledgers.get(key);
+                    if (partition.errorCode() != Errors.NONE.code()) {
+                        refusal = partition.errorCode();
+                    } else if (ledger != null) {
+                        ledger.committed(positions.getOrDefault(key, 0L));
                     }
-                    check(refusal, handle);
-                    return null;
-                });
+                }
+            }
+            check(refusal, handle);
+            return null;
+        });
+    }
+
+    /** Returns the topics that no longer exist with these ids, and reports those that were recreated. */
+    private static Future<Set<String>> deleted(Connection coordinator, Map<String, Uuid> ids, KnownTopics known) {
+        return Brokers.topicIds(coordinator, ids.keySet()).map(current -> {
+            Set<String> deleted = new HashSet<>();
+            ids.forEach((topic, id) -> {
+                Uuid now = current.get(topic);
+                if (now == null) {
+                    deleted.add(topic);
+                } else if (Brokers.isOtherTopic(id, now)) {
+                    deleted.add(topic);
+                    known.onRecreated().accept(topic, now);
+                }
+            });
+            return deleted;
+        });
+    }
+
+    private static Future<Void> failIfAny(Set<String> deleted) {
+        return deleted.isEmpty()
+                ? Future.succeededFuture()
+                : Future.failedFuture(new UnknownTopicIdException("the topics " + deleted + " were deleted"));
     }
 
     private static List<OffsetCommitRequestTopic> topics(Map<TopicPartition, Long> positions) {
@@ -290,9 +367,41 @@ public final class GroupCommits {
                 });
     }
 
+    /**
+     * Commits a member's offsets as part of a transaction. The request names topics, so a second one follows it on the
+     * same connection and checks their ids. If one has changed, the result fails and the transaction must not commit.
+     */
+    Future<Void> commit(
+            String transactionalId,
+            Identity writer,
+            Map<TopicPartition, Long> positions,
+            MemberHandle handle,
+            KnownTopics known) {
+        Map<String, Uuid> ids = known.idsOf(positions.keySet());
+        ids.values().removeIf(Uuid.ZERO_UUID::equals);
+        return brokers.coordinator(group).compose(connection -> {
+            Future<Void> sent = send(connection, transactionalId, writer, positions, handle);
+            return ids.isEmpty()
+                    ? sent
+                    : deleted(connection, ids, known)
+                            .compose(GroupCommits::failIfAny)
+                            .compose(same -> sent);
+        });
+    }
+
     /** Commits offsets as part of a transaction. */
     public Future<Void> commit(
             String transactionalId, Identity writer, Map<TopicPartition, Long> positions, MemberHandle handle) {
+        return brokers.coordinator(group)
+                .compose(connection -> send(connection, transactionalId, writer, positions, handle));
+    }
+
+    private Future<Void> send(
+            Connection connection,
+            String transactionalId,
+            Identity writer,
+            Map<TopicPartition, Long> positions,
+            MemberHandle handle) {
         Map<String, TxnOffsetCommitRequestTopic> byTopic = new HashMap<>();
         positions.forEach((partition, position) -> byTopic.computeIfAbsent(
                         partition.topic(), name -> new TxnOffsetCommitRequestTopic().setName(name))
@@ -301,8 +410,8 @@ public final class GroupCommits {
                         .setPartitionIndex(partition.partition())
                         .setCommittedOffset(position)
                         .setCommittedMetadata("")));
-        return brokers.coordinator(group)
-                .compose(connection -> connection.<TxnOffsetCommitResponseData>ask(
+        return connection
+                .<TxnOffsetCommitResponseData>ask(
                         new TxnOffsetCommitRequestData()
                                 .setTransactionalId(transactionalId)
                                 .setProducerId(writer.producerId())
@@ -312,7 +421,7 @@ public final class GroupCommits {
                                 .setGroupInstanceId(handle.instanceId())
                                 .setGenerationIdOrMemberEpoch(handle.epoch())
                                 .setTopics(List.copyOf(byTopic.values())),
-                        TXN_OFFSET_COMMIT_VERSION))
+                        TXN_OFFSET_COMMIT_VERSION)
                 .map(response -> {
                     response.topics().forEach(topic -> topic.partitions()
                             .forEach(partition -> check(partition.errorCode(), handle)));

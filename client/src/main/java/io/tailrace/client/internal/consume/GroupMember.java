@@ -24,9 +24,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.errors.UnreleasedInstanceIdException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +44,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
     /** Records of one partition, and the ledger that tracks their acknowledgements. */
     public record Delivered(RawRecords records, AckLedger ledger) {}
 
-    /** @param topic the id of the partition's topic; a recreated topic has another id and another log */
+    /** @param topic the topic id in the assignment; {@link Uuid#ZERO_UUID} if the protocol has no ids */
     private record Owned(Uuid topic, AckLedger ledger) {}
 
     private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.GroupMember");
@@ -66,6 +68,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
     private final MemberSettings settings;
     private final TopicWatch topics;
     private final GroupCommits commits;
+    private final GroupCommits.KnownTopics knownTopics;
     private final PeriodicCommits periodicCommits;
     private final Map<TopicPartition, Owned> owned = new HashMap<>();
 
@@ -102,9 +105,13 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
         this.settings = settings;
         this.topics = new TopicWatch(vertx, brokers, settings);
         this.commits = new GroupCommits(brokers, settings.group(), settings.start(), topics::isAdded);
+        this.knownTopics = new GroupCommits.KnownTopics(reader::topicId, this::identify);
         this.protocol = protocol();
         this.periodicCommits = new PeriodicCommits(
-                vertx, settings.group(), this::advancedLedgers, ledgers -> commits.commit(ledgers, protocol.handle()));
+                vertx,
+                settings.group(),
+                this::advancedLedgers,
+                ledgers -> commits.commit(ledgers, protocol.handle(), knownTopics, false));
     }
 
     private GroupProtocol protocol() {
@@ -122,6 +129,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
 
     public void join() {
         beginNs = System.nanoTime();
+        reader.onRecreated((topic, now) -> identify(topic, now.id()));
         periodicCommits.begin();
         topics.begin(now -> protocol.subscribe(now), failure -> {
             if (!shouldRetry(failure)) {
@@ -184,7 +192,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
             topics.end();
             periodicCommits.end();
             reader.remove(owned.keySet());
-            Future<Void> leaveSent = finalCommit(owned)
+            Future<Void> leaveSent = finalCommit(owned, true)
                     .eventually(this::sendLeave)
                     .eventually(() -> {
                         drop(owned.keySet());
@@ -343,7 +351,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
         }
         reader.remove(leaving.keySet());
         return Retries.within(vertx, REVOKE_TIMEOUT, drain(leaving))
-                .transform(done -> finalCommit(leaving))
+                .transform(done -> finalCommit(leaving, false))
                 .transform(committed -> {
                     if (committed.failed()) {
                         log.warn(
@@ -376,8 +384,30 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
             protocol.moved(false);
             return Future.succeededFuture();
         }
+        Set<String> names = coming.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet());
+        return brokers.coordinator(settings.group())
+                .compose(connection -> Brokers.topicIds(connection, names))
+                .compose(ids -> {
+                    ids.forEach(this::identify);
+                    // A partition of a deleted topic waits until the group revokes it, or the topic is created again.
+                    coming.entrySet().removeIf(assigned -> {
+                        Uuid id = ids.get(assigned.getKey().topic());
+                        return id == null || Brokers.isOtherTopic(id, assigned.getValue());
+                    });
+                    return coming.isEmpty()
+                            ? Future.succeededFuture(new UnknownTopicOrPartitionException("the topic does not exist"))
+                            : start(wanted, coming, ids);
+                });
+    }
+
+    /** @param ids the topic ids before the lookup of the offsets, which are void if an id changes meanwhile */
+    private Future<@Nullable Throwable> start(
+            Map<TopicPartition, Uuid> wanted, Map<TopicPartition, Uuid> coming, Map<String, Uuid> ids) {
         return commits.startOffsets(coming.keySet(), protocol.handle()).map(found -> {
-            if (target == wanted && !isEnding) {
+            if (target == wanted
+                    && !isEnding
+                    && ids.entrySet().stream()
+                            .noneMatch(id -> Brokers.isOtherTopic(id.getValue(), reader.topicId(id.getKey())))) {
                 Map<TopicPartition, Owned> taken = new HashMap<>();
                 found.positions()
                         .forEach((partition, position) -> taken.put(
@@ -398,6 +428,30 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
             return new Owned(topic, new AckLedger(before.ledger().position(), false));
         }
         return new Owned(topic, new AckLedger(start.offset(), start.isCommitted()));
+    }
+
+    /**
+     * Notes the current id of a topic. If it has changed, the member drops the topic's partitions without a commit, and
+     * starts them again in the new topic.
+     */
+    private void identify(String topic, Uuid id) {
+        boolean isRecreated = Brokers.isOtherTopic(reader.topicId(topic), id);
+        reader.bind(topic, id);
+        topics.identify(topic, id);
+        if (!isRecreated) {
+            return;
+        }
+        log.warn(
+                "group {}: topic {} was deleted and created again; continuing with the new topic",
+                settings.group(),
+                topic);
+        Map<TopicPartition, Owned> deleted = new HashMap<>(owned);
+        deleted.keySet().removeIf(partition -> !partition.topic().equals(topic));
+        deleted.values().forEach(mine -> mine.ledger().discard());
+        reader.remove(deleted.keySet());
+        drop(deleted.keySet());
+        protocol.moved(false);
+        reconcile();
     }
 
     /** Starts all partitions together, so that one fetch request includes them. */
@@ -488,13 +542,15 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
     }
 
     /** Commits these partitions for the last time. Later acknowledgements fail. */
-    private Future<Void> finalCommit(Map<TopicPartition, Owned> partitions) {
+    private Future<Void> finalCommit(Map<TopicPartition, Owned> partitions, boolean isLeaving) {
         Map<TopicPartition, AckLedger> ledgers = ledgers(partitions);
         ledgers.values().forEach(AckLedger::lose);
         return Retries.within(
                 vertx,
                 FINAL_COMMIT_TIMEOUT,
-                brokers.withRetries(FINAL_COMMIT_TIMEOUT, () -> commits.commit(ledgers, protocol.handle())));
+                brokers.withRetries(
+                        FINAL_COMMIT_TIMEOUT,
+                        () -> commits.commit(ledgers, protocol.handle(), knownTopics, isLeaving)));
     }
 
     /** Commits offsets in a transaction. It completes on the caller's context, which may belong to another client. */
@@ -502,7 +558,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
             String transactionalId, Identity writer, Map<TopicPartition, Long> positions, Runnable check) {
         return bridge.call(() -> brokers.withRetries(REVOKE_TIMEOUT, () -> {
             check.run();
-            return commits.commit(transactionalId, writer, positions, protocol.handle());
+            return commits.commit(transactionalId, writer, positions, protocol.handle(), knownTopics);
         }));
     }
 

@@ -25,4 +25,10 @@ public record MemberSettings(
         @Nullable String instanceId,
         boolean isClassic,
         Set<TopicPartition> partitions,
-        Consumer<? super Set<TopicPartition>> listener) {}
+        Consumer<? super Set<TopicPartition>> listener) {
+
+    /** Returns a key that is equal for members of the same group with the same topics or partitions. */
+    public Object subscription() {
+        return List.of(group, Set.copyOf(topics), String.valueOf(pattern), partitions);
+    }
+}

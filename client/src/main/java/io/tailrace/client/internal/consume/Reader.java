@@ -4,6 +4,7 @@ package io.tailrace.client.internal.consume;
 import io.tailrace.client.ClientHealth.Reading;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.internal.net.Brokers;
+import io.tailrace.client.internal.net.Brokers.TopicView;
 import io.tailrace.client.internal.net.Lifecycle;
 import io.tailrace.client.internal.records.RawRecords;
 import io.tailrace.client.internal.runtime.PendingPoll;
@@ -19,11 +20,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.CorruptRecordException;
+import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads some partitions and returns their records in portions, on demand. It fetches from a broker again when that broker's last
@@ -31,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  * only on the client's context.
  */
 public final class Reader implements Lifecycle.Part, Steerable {
+
+    private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.Reader");
 
     /** The number of bytes to decompress at a time. */
     private static final int PORTION_BYTES = 256 << 10;
@@ -48,6 +57,7 @@ public final class Reader implements Lifecycle.Part, Steerable {
     private final Fetcher fetcher;
     private final Predicate<KafkaException> skips;
     private final PendingPoll<List<RawRecords>> poll = new PendingPoll<>();
+    private BiConsumer<String, TopicView> onRecreated = this::restart;
     private @Nullable Throwable failure;
     private boolean isBounded;
     private boolean ended;
@@ -56,7 +66,54 @@ public final class Reader implements Lifecycle.Part, Steerable {
     public Reader(
             Vertx vertx, Brokers brokers, ClientOptions options, Fetcher.Owner owner, Predicate<KafkaException> skips) {
         this.skips = skips;
-        this.fetcher = new Fetcher(vertx, brokers, options, owner, cursors, arrived, this::deliver, this::fail);
+        this.fetcher = new Fetcher(
+                vertx,
+                brokers,
+                options,
+                owner,
+                cursors,
+                arrived,
+                this::deliver,
+                this::fail,
+                (topic, now) -> onRecreated.accept(topic, now));
+    }
+
+    /** Sets the id of the log to which the topic's offsets refer. Look it up before the offsets, so that none is skipped. */
+    public void bind(String topic, Uuid id) {
+        fetcher.bind(topic, id);
+    }
+
+    /** Returns the id that the topic is bound to, or {@link Uuid#ZERO_UUID}. */
+    Uuid topicId(String topic) {
+        return fetcher.topicId(topic);
+    }
+
+    /** Lets a group member handle recreated topics, in place of {@link #restart}. */
+    void onRecreated(BiConsumer<String, TopicView> handler) {
+        onRecreated = handler;
+    }
+
+    /** Reads a recreated topic from its start, because all its records are newer than the stream. */
+    private void restart(String topic, TopicView now) {
+        if (isBounded || ended) {
+            fail(new UnknownTopicIdException(
+                    "topic " + topic + " was deleted and created again before the stream reached its end"));
+            return;
+        }
+        log.warn("topic {} was deleted and created again; reading the new topic from its start", topic);
+        List<TopicPartition> before = cursors.keySet().stream()
+                .filter(partition -> partition.topic().equals(topic))
+                .toList();
+        remove(before);
+        bind(topic, now.id());
+        Map<TopicPartition, Long> from = new HashMap<>();
+        if (fetcher.follows(topic)) {
+            IntStream.range(0, now.leaders().size()).forEach(index -> from.put(new TopicPartition(topic, index), 0L));
+            addAll(topic, from);
+        } else {
+            before.forEach(partition -> from.put(partition, 0L));
+            add(from);
+        }
     }
 
     public void add(Map<TopicPartition, Long> from) {

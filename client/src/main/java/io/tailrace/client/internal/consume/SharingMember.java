@@ -27,6 +27,8 @@ import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One member of a share group (KIP-932). It gets its partitions from the coordinator, and fetches records from their leaders on
@@ -34,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SharingMember implements Lifecycle.Part {
 
+    private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.SharingMember");
     private static final int VERSION = 1;
     private static final int LEAVE_EPOCH = -1;
     private static final long PAUSE_MS = 100;
@@ -78,6 +81,12 @@ public final class SharingMember implements Lifecycle.Part {
     }
 
     public void join() {
+        topics.forEach(
+                topic -> brokers.withRetries(() -> brokers.describe(topic)).onSuccess(found -> {
+                    if (found.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
+                        log.warn("group {} waits for topic {}, which does not exist", group, topic);
+                    }
+                }));
         scheduleHeartbeat(1);
     }
 

@@ -15,7 +15,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidRecordStateException;
@@ -198,9 +200,9 @@ public final class SharingSession {
                 .setMemberId(member.id())
                 .setShareSessionEpoch(withEpoch)
                 .setIsRenewAck(all.stream().anyMatch(each -> each.type() == RENEW));
-        Map<TopicPartition, List<Acknowledgement>> byPartition = new HashMap<>();
+        Map<TopicIdPartition, List<Acknowledgement>> byPartition = new HashMap<>();
         all.forEach(each -> byPartition
-                .computeIfAbsent(each.partition(), first -> new ArrayList<>())
+                .computeIfAbsent(new TopicIdPartition(each.topic(), each.partition()), first -> new ArrayList<>())
                 .add(each));
         byPartition.forEach((partition, mine) -> {
             AcknowledgePartition to = new AcknowledgePartition().setPartitionIndex(partition.partition());
@@ -215,7 +217,7 @@ public final class SharingSession {
                 }
                 row.setLastOffset(each.offset()).acknowledgeTypes().add(each.type());
             }
-            Uuid id = mine.get(0).topic();
+            Uuid id = partition.topicId();
             AcknowledgeTopic topic = request.topics().find(id);
             if (topic == null) {
                 topic = new AcknowledgeTopic().setTopicId(id);
@@ -259,8 +261,9 @@ public final class SharingSession {
     // Fetching
 
     private void fetch() {
+        // A partition of a recreated topic is forgotten under the old id, and added under the new one.
         Set<TopicPartition> forgotten = new HashSet<>(inSession.keySet());
-        forgotten.removeAll(wanted.keySet());
+        forgotten.removeIf(partition -> Objects.equals(wanted.get(partition), inSession.get(partition)));
         ShareFetchRequestData request = new ShareFetchRequestData()
                 .setGroupId(member.group())
                 .setMemberId(member.id())
@@ -272,7 +275,7 @@ public final class SharingSession {
                 .setBatchSize(MAX_RECORDS)
                 .setShareAcquireMode(RECORD_LIMIT);
         wanted.forEach((partition, id) -> {
-            if (!inSession.containsKey(partition)) {
+            if (!id.equals(inSession.get(partition))) {
                 FetchTopic topic = request.topics().find(id);
                 if (topic == null) {
                     topic = new FetchTopic().setTopicId(id);

@@ -13,6 +13,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +33,9 @@ final class TopicWatch {
 
     /** The partition count of each topic when the member started, where it is known. */
     private final Map<String, Integer> initialPartitions = new HashMap<>();
+
+    /** The first id that the member has seen of each topic. */
+    private final Map<String, Uuid> initialIds = new HashMap<>();
 
     private Map<String, Integer> found = Map.of();
     private boolean hasPolled;
@@ -54,10 +58,16 @@ final class TopicWatch {
             poll(settings.pattern(), wanted, failure);
             return;
         }
-        // This request also creates missing topics if the brokers allow it. Existing topics do not wait for it.
-        settings.topics().forEach(topic -> brokers.topic(topic, true)
-                .onSuccess(view ->
-                        initialPartitions.putIfAbsent(topic, view.leaders().size()))
+        // This also creates missing topics if that is allowed. Existing topics do not wait for it.
+        settings.topics().forEach(topic -> brokers.topicToRead(topic, () -> initialPartitions.put(topic, 0))
+                .onSuccess(view -> {
+                    boolean isCreated = initialPartitions.containsKey(topic);
+                    initialPartitions.putIfAbsent(topic, view.leaders().size());
+                    identify(topic, view.id());
+                    if (isCreated && !hasEnded) {
+                        wanted.accept(names()); // the member may have joined before the topic existed
+                    }
+                })
                 .onFailure(none -> {
                     if (none instanceof UnknownTopicOrPartitionException) {
                         initialPartitions.putIfAbsent(topic, 0);
@@ -67,6 +77,13 @@ final class TopicWatch {
                     }
                 }));
         wanted.accept(names());
+    }
+
+    /** Notes the current id of a topic. All partitions of a recreated topic count as added. */
+    void identify(String topic, Uuid id) {
+        if (!id.equals(Uuid.ZERO_UUID) && !id.equals(initialIds.computeIfAbsent(topic, first -> id))) {
+            initialPartitions.put(topic, 0);
+        }
     }
 
     private void poll(Pattern pattern, Consumer<Set<String>> wanted, Consumer<Throwable> failure) {

@@ -6,14 +6,18 @@ import io.tailrace.client.internal.net.Connections.Use;
 import io.tailrace.client.internal.runtime.Retries;
 import io.tailrace.client.internal.runtime.VertxInternals;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.SocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Node;
@@ -32,10 +36,13 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePart
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The cluster as this client knows it: brokers, leaders and coordinators. It runs only on the client's context. */
 public final class Brokers {
 
+    private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.Brokers");
     private static final int METADATA_VERSION = 12;
     private static final int FIND_COORDINATOR_VERSION = 4;
     private static final int FIND_ONE_COORDINATOR_VERSION = 3;
@@ -48,12 +55,16 @@ public final class Brokers {
 
     private static final Duration FOREVER = Duration.ofNanos(Long.MAX_VALUE);
 
+    /** How long a connection attempt runs alone before the next address is tried too. */
+    private static final long NEXT_ADDRESS_DELAY_MS = 1_000;
+
     /**
      * The metadata of a topic.
      *
+     * @param id changes when the topic is deleted and created again; {@link Uuid#ZERO_UUID} if the brokers have no ids
      * @param leaders the node id of each partition's leader, or -1 if there is none
      */
-    public record TopicView(List<Integer> leaders) {}
+    public record TopicView(Uuid id, List<Integer> leaders) {}
 
     private static final byte GROUP = 0;
     private static final byte TRANSACTION = 1;
@@ -69,6 +80,10 @@ public final class Brokers {
     private final Map<Integer, SocketAddress> nodes = new HashMap<>();
     private final Map<String, Future<TopicView>> topics = new HashMap<>();
     private final Map<Uuid, String> topicNames = new HashMap<>();
+
+    /** The topics whose lookup is in flight and may create them. Readers and writers share one lookup. */
+    private final Set<String> creatable = new HashSet<>();
+
     private final Map<CoordinatorKey, Future<SocketAddress>> coordinators = new HashMap<>();
     private int nextTried;
     private long refreshTimer = -1;
@@ -83,14 +98,15 @@ public final class Brokers {
     }
 
     /**
-     * Parses {@code host:port}.
+     * Parses {@code host:port}. A prefix such as {@code PLAINTEXT://} is ignored, as in Kafka's clients.
      *
      * @throws IllegalArgumentException if the host or the port is missing
      */
-    public static SocketAddress address(String hostAndPort) {
+    public static SocketAddress address(String written) {
+        String hostAndPort = written.replaceFirst("^[\\w.-]+://", "");
         if (!hostAndPort.matches(".+:\\d{1,5}")) {
             throw new IllegalArgumentException(
-                    "a broker is host:port, such as localhost:9092, not \"" + hostAndPort + "\"");
+                    "a broker is host:port, such as localhost:9092, not \"" + written + "\"");
         }
         int colon = hostAndPort.lastIndexOf(':');
         return SocketAddress.inetSocketAddress(
@@ -99,7 +115,7 @@ public final class Brokers {
 
     // Connections
 
-    /** Returns a connection to any broker: an open one if possible, otherwise to the next known address. */
+    /** Returns a connection to any broker: an open one if possible, otherwise to the first address that responds. */
     public Future<Connection> any() {
         Future<Connection> ready = connections.ready(Connections.ASK);
         if (ready != null) {
@@ -107,7 +123,34 @@ public final class Brokers {
         }
         List<SocketAddress> known = new ArrayList<>(bootstrap);
         nodes.values().stream().filter(node -> !bootstrap.contains(node)).forEach(known::add);
-        return connections.to(known.get(nextTried++ % known.size()), Connections.ASK);
+        Collections.rotate(known, -nextTried++);
+        return connectToFirst(known);
+    }
+
+    /** Tries the next address as soon as one fails or is slow, so that a broker that hangs does not hold up the client. */
+    private Future<Connection> connectToFirst(List<SocketAddress> addresses) {
+        Future<Connection> attempt = connections.to(addresses.get(0), Connections.ASK);
+        if (addresses.size() == 1) {
+            return attempt;
+        }
+        Promise<Connection> first = Promise.promise();
+        Promise<Void> next = Promise.promise();
+        long timer = vertx.setTimer(NEXT_ADDRESS_DELAY_MS, late -> next.tryComplete());
+        attempt.onComplete(done -> {
+            vertx.cancelTimer(timer);
+            if (done.succeeded()) {
+                first.tryComplete(done.result());
+            } else if (Retries.isRetriable(done.cause())) {
+                next.tryComplete();
+            } else {
+                first.tryFail(done.cause());
+            }
+        });
+        next.future()
+                .compose(due -> connectToFirst(addresses.subList(1, addresses.size())))
+                .onSuccess(first::tryComplete)
+                .onFailure(first::tryFail);
+        return first.future();
     }
 
     /** Completes when any broker has responded to a request. */
@@ -160,13 +203,74 @@ public final class Brokers {
      */
     public Future<TopicView> topic(String name, boolean mayCreate) {
         Future<TopicView> known = topics.get(name);
+        if (mayCreate && (known == null || !known.isComplete())) {
+            creatable.add(name);
+        }
         if (known == null) {
-            known = find(name, mayCreate);
+            known = find(name);
             topics.put(name, known);
             Future<TopicView> asked = known;
-            asked.onFailure(none -> topics.remove(name, asked));
+            asked.onComplete(done -> creatable.remove(name)).onFailure(none -> topics.remove(name, asked));
         }
         return known;
+    }
+
+    /**
+     * Fetches the metadata of a topic for a new stream. It bypasses the cache, which may have a deleted topic of that
+     * name. A missing topic is logged, because its name may be misspelt, and then created if the options allow it.
+     *
+     * @param onMissing called if the topic does not exist yet
+     */
+    public Future<TopicView> topicToRead(String name, Runnable onMissing) {
+        return withRetries(() -> describe(name)).compose(found -> {
+            forget(name);
+            if (found.errorCode() == Errors.NONE.code()) {
+                Future<TopicView> fresh = Future.succeededFuture(view(found));
+                topics.putIfAbsent(name, fresh);
+                return fresh;
+            }
+            if (found.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
+                onMissing.run();
+                if (options.autoCreateTopics()) {
+                    log.warn("topic {} does not exist; reading it creates it, if the brokers allow that", name);
+                }
+            }
+            return topic(name, options.autoCreateTopics());
+        });
+    }
+
+    /** Returns the cached id of a topic, or {@link Uuid#ZERO_UUID} if it is not known. */
+    public Uuid topicId(String name) {
+        Future<TopicView> known = topics.get(name);
+        return known == null || !known.succeeded()
+                ? Uuid.ZERO_UUID
+                : known.result().id();
+    }
+
+    /**
+     * Fetches the current ids of topics from one broker. Topics that do not exist are left out. The id is {@link
+     * Uuid#ZERO_UUID} if the broker reports none.
+     */
+    public static Future<Map<String, Uuid>> topicIds(Connection connection, Collection<String> names) {
+        MetadataRequestData request = new MetadataRequestData()
+                .setAllowAutoTopicCreation(false)
+                .setTopics(names.stream()
+                        .map(name -> new MetadataRequestTopic().setName(name))
+                        .toList());
+        return connection.<MetadataResponseData>ask(request, METADATA_VERSION).map(response -> {
+            Map<String, Uuid> ids = new HashMap<>();
+            for (MetadataResponseTopic topic : response.topics()) {
+                if (topic.errorCode() != Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
+                    ids.put(topic.name(), topic.topicId());
+                }
+            }
+            return ids;
+        });
+    }
+
+    /** Returns true if both topic ids are known, and differ. */
+    public static boolean isOtherTopic(Uuid one, Uuid other) {
+        return !one.equals(other) && !one.equals(Uuid.ZERO_UUID) && !other.equals(Uuid.ZERO_UUID);
     }
 
     /** Returns the leader of a partition: -1 if there is none, and null if the metadata is not cached. */
@@ -257,7 +361,7 @@ public final class Brokers {
         return ask(List.of(), false).compose(response -> node(response.controllerId(), Connections.ASK));
     }
 
-    private Future<TopicView> find(String name, boolean mayCreate) {
+    private Future<TopicView> find(String name) {
         boolean isNew = !topicNames.containsValue(name);
         return attempts.until(
                 failure -> isNew
@@ -265,7 +369,7 @@ public final class Brokers {
                                 && options.deliveryTimeout().compareTo(UNKNOWN_TOPIC_TIMEOUT) > 0
                         ? UNKNOWN_TOPIC_TIMEOUT
                         : options.deliveryTimeout(),
-                () -> ask(List.of(new MetadataRequestTopic().setName(name)), mayCreate)
+                () -> ask(List.of(new MetadataRequestTopic().setName(name)), creatable.contains(name))
                         .compose(response -> {
                             MetadataResponseTopic topic = response.topics().find(name);
                             Errors error = topic == null
@@ -274,11 +378,19 @@ public final class Brokers {
                             if (topic != null && error == Errors.NONE) {
                                 return Future.succeededFuture(view(topic));
                             }
-                            return Future.failedFuture(
-                                    error == Errors.UNKNOWN_TOPIC_OR_PARTITION
-                                            ? error.exception("there is no topic " + name)
-                                            : error.exception());
+                            return Future.failedFuture(topicError(error, name));
                         }));
+    }
+
+    private static Throwable topicError(Errors error, String name) {
+        return switch (error) {
+            case UNKNOWN_TOPIC_OR_PARTITION -> error.exception("there is no topic " + name);
+            case INVALID_TOPIC_EXCEPTION ->
+                error.exception("\"" + name
+                        + "\" is not a valid topic name: use 1 to 249 ASCII letters, digits, '.', '_' and '-'");
+            case TOPIC_AUTHORIZATION_FAILED -> error.exception(error.message() + " The topic is " + name + ".");
+            default -> error.exception();
+        };
     }
 
     /** Sends a metadata request, and caches the broker addresses and topic names of the response. */
@@ -307,7 +419,7 @@ public final class Brokers {
         for (MetadataResponsePartition partition : topic.partitions()) {
             leaders[partition.partitionIndex()] = partition.leaderId();
         }
-        return new TopicView(List.of(leaders));
+        return new TopicView(topic.topicId(), List.of(leaders));
     }
 
     /**

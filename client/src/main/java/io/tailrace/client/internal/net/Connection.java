@@ -162,6 +162,11 @@ public final class Connection {
         }
     }
 
+    public boolean supports(Api api, int version) {
+        ApiVersion known = versions.get(api.key());
+        return known != null && known.minVersion() <= version && version <= known.maxVersion();
+    }
+
     @SuppressWarnings("unchecked") // each API has one response class
     private <R extends ApiMessage> Future<R> send(ApiMessage request, short version, Duration timeout) {
         if (closed.future().isComplete()) {

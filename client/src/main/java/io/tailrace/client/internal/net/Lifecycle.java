@@ -9,6 +9,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -53,7 +54,11 @@ public final class Lifecycle {
         }
     }
 
+    /** A stream of a group that has ended with a failure. */
+    public record Failure(String group, String reason) {}
+
     private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(5);
+    private static final int MAX_FAILURES = 100;
 
     private final Vertx vertx;
     private final Brokers brokers;
@@ -62,6 +67,9 @@ public final class Lifecycle {
 
     /** For each stream whose subscriber runs on another Vert.x instance, the task that removes its close hook there. */
     private final Map<Part, Runnable> unhook = new HashMap<>();
+
+    /** The latest failures, by the group and subscription of their streams. */
+    private final Map<Object, Failure> failures = new LinkedHashMap<>();
 
     private @Nullable Throwable streamsRefused;
     private @Nullable Throwable recordsRefused;
@@ -100,6 +108,24 @@ public final class Lifecycle {
         if (hook != null) {
             hook.run();
         }
+    }
+
+    /** Keeps a failure until {@link #restarted} is called with the same subscription. A closing client keeps none. */
+    public void failed(Object subscription, Failure failure) {
+        if (streamsRefused == null) {
+            failures.put(subscription, failure);
+            if (failures.size() > MAX_FAILURES) {
+                failures.remove(failures.keySet().iterator().next());
+            }
+        }
+    }
+
+    public void restarted(Object subscription) {
+        failures.remove(subscription);
+    }
+
+    public List<Failure> failures() {
+        return List.copyOf(failures.values());
     }
 
     /** Returns the reason why the client rejects new records, or null while it accepts them. */

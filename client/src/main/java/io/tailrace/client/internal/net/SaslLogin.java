@@ -64,7 +64,11 @@ final class SaslLogin {
                     Errors error = Errors.forCode(response.errorCode());
                     if (error != Errors.NONE) {
                         return Future.failedFuture(error.exception(
-                                "the broker accepts " + response.mechanisms() + ", not " + login.mechanism()));
+                                response.mechanisms().isEmpty()
+                                        ? "this port of the broker takes no login; remove the " + login.mechanism()
+                                                + " login, or use a port with SASL"
+                                        : "the broker accepts " + response.mechanisms() + ", not "
+                                                + login.mechanism()));
                     }
                     return switch (login.mechanism()) {
                         case PLAIN -> plain();

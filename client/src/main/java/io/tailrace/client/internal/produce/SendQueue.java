@@ -87,8 +87,9 @@ public final class SendQueue<K, V> {
     private final class Sent implements Outgoing.Receipt, UniSubscription {
 
         private final Context caller;
+        private final long startNanos = System.nanoTime();
 
-        /** Null after cancellation. A record that may have reached a broker is still written. */
+        /** Null after the report, or after cancellation. A record that may have reached a broker is still written. */
         private volatile @Nullable UniSubscriber<? super RecordMetadata> subscriber;
 
         private @Nullable RecordMetadata where;
@@ -123,6 +124,7 @@ public final class SendQueue<K, V> {
             if (waiting == null) {
                 return;
             }
+            subscriber = null;
             if (cause != null) {
                 waiting.onFailure(cause);
             } else {
@@ -132,6 +134,9 @@ public final class SendQueue<K, V> {
 
         @Override
         public void cancel() {
+            if (subscriber != null) {
+                bridge.sendCancelled(System.nanoTime() - startNanos);
+            }
             subscriber = null;
         }
 

@@ -34,6 +34,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -193,8 +194,22 @@ public final class Writer implements Lifecycle.Part {
         Outgoing.Receipt receipt = record.takeReceipt();
         if (receipt != null) {
             release(record.sizeBytes);
-            receipt.failed(cause);
+            receipt.failed(forSender(record.topic, cause));
         }
+    }
+
+    /** Reports a retriable failure as a timeout, because it has outlasted all retries. A missing topic is no outage. */
+    private Throwable forSender(String topic, Throwable cause) {
+        if (identities.transactionalId() != null
+                || !Retries.isRetriable(cause)
+                || cause instanceof SendTimeoutException
+                || cause instanceof UnknownTopicOrPartitionException) {
+            return cause;
+        }
+        return new SendTimeoutException(
+                "a record for %s was not confirmed within %d ms: %s"
+                        .formatted(topic, options.deliveryTimeout().toMillis(), cause.getMessage()),
+                cause);
     }
 
     private void release(int bytes) {
@@ -523,6 +538,9 @@ public final class Writer implements Lifecycle.Part {
     }
 
     private void fail(List<Outgoing> records, Throwable cause) {
-        records.forEach(record -> fail(record, cause));
+        if (!records.isEmpty()) {
+            Throwable shared = forSender(records.get(0).topic, cause);
+            records.forEach(record -> fail(record, shared));
+        }
     }
 }

@@ -2,6 +2,7 @@
 package io.tailrace.client.internal.runtime;
 
 import io.smallrye.mutiny.Uni;
+import io.smallrye.mutiny.subscription.Cancellable;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -14,9 +15,12 @@ import java.util.function.Supplier;
  */
 public final class Bridge {
 
+    private record CancelledSend(long waitNanos) {}
+
     private final Context own;
     private final Context forOthers;
     private final Traces traces;
+    private volatile CancelledSend lastCancelled = new CancelledSend(0);
 
     public Bridge(VertxInternals vertx) {
         this.own = vertx.newLastingContext();
@@ -67,5 +71,22 @@ public final class Bridge {
                 .compose(any -> work.get())
                 .onComplete(outcome -> caller.runOnContext(back -> done.handle(outcome))));
         return done.future();
+    }
+
+    /** Notes that a subscriber has cancelled a send after waiting this long for it. */
+    public void sendCancelled(long waitNanos) {
+        lastCancelled = new CancelledSend(waitNanos);
+    }
+
+    /**
+     * Cancels work, and returns how long it had been waiting for a send of this client, or 0. A send that another
+     * thread cancels at the same moment may be counted too.
+     */
+    @SuppressWarnings("ReferenceEquality") // each cancellation has its own instance
+    public long cancel(Cancellable work) {
+        CancelledSend before = lastCancelled;
+        work.cancel();
+        CancelledSend after = lastCancelled;
+        return after == before ? 0 : after.waitNanos();
     }
 }

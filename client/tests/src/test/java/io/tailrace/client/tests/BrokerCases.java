@@ -16,8 +16,11 @@ import io.smallrye.mutiny.helpers.test.AssertSubscriber;
 import io.tailrace.client.Consumer;
 import io.tailrace.client.CurrentValues;
 import io.tailrace.client.Delivery;
+import io.tailrace.client.Membership;
 import io.tailrace.client.Processing;
+import io.tailrace.client.Producer;
 import io.tailrace.client.Start;
+import io.tailrace.client.Steering;
 import io.tailrace.schemas.SchemaType;
 import io.tailrace.schemas.client.AvroRecords;
 import io.tailrace.schemas.client.ProtobufRecords;
@@ -32,12 +35,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.InvalidRecordException;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidTimestampException;
+import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.RecordDeserializationException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.TopicExistsException;
@@ -292,5 +299,85 @@ abstract class BrokerCases extends ClientFixture {
                 .onFailure(skip()));
         await(() -> processed.size() == 2);
         assertThat(processed).containsExactly(expected, expected);
+    }
+
+    private void recreateTopic() {
+        await(client.admin().deleteTopic(orders));
+        createTopic(Map.of());
+        send("new", 5);
+    }
+
+    private void send(String prefix, int count) {
+        Producer<String, String> fresh = client.producer(strings(), strings());
+        IntStream.range(0, count).forEach(i -> await(fresh.send(new ProducerRecord<>(orders, "k", prefix + i))));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"read", "group", "classic", "manual", "batches", "transactions"})
+    void aRecreatedTopicIsReadFromItsStart(String mode) {
+        createTopic(Map.of());
+        send("old", 3);
+        TopicPartition partition = new TopicPartition(orders, 0);
+        Steering steering = new Steering();
+        Membership plain = mode.equals("manual")
+                ? Membership.ofPartitions(group, List.of(partition))
+                : Membership.of(group, orders);
+        Membership membership = (mode.equals("classic") ? plain.classic() : plain).steeredBy(steering);
+        List<String> seen = new CopyOnWriteArrayList<>();
+        Function<ConsumerRecord<String, String>, Uni<?>> note = order -> done().invoke(() -> seen.add(order.value()));
+        switch (mode) {
+            case "read" ->
+                consumer.read(orders, Start.earliest(), steering)
+                        .subscribe()
+                        .with(order -> seen.add(order.value()), failure::set);
+            case "batches" ->
+                run(consumer.process(membership).inBatches(1, Duration.ZERO, batch -> note.apply(batch.getFirst())));
+            case "transactions" ->
+                run(consumer.process(membership).inTransactions(producer, (order, tx) -> note.apply(order)));
+            default -> run(consumer.process(membership, note));
+        }
+        await(() -> seen.size() == 3);
+
+        // The stream must not see the topic while it is missing, or shorter than the stream's position.
+        await(steering.pause(partition));
+        recreateTopic();
+        await(() ->
+                await(steering.resume(partition).replaceWith(true).onFailure().recoverWithItem(false)));
+
+        await(() -> seen.contains("new4"));
+        assertThat(seen).containsExactly("old0", "old1", "old2", "new0", "new1", "new2", "new3", "new4");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anOffsetOfADeletedTopicIsNotCommittedForItsSuccessor(boolean isTransactional) {
+        createTopic(Map.of());
+        send("old", 3);
+        TopicPartition partition = new TopicPartition(orders, 0);
+        Steering steering = new Steering();
+        List<Delivery<String, String>> old = new CopyOnWriteArrayList<>();
+        consumer.join(Membership.ofPartitions(group, List.of(partition)).steeredBy(steering))
+                .subscribe()
+                .with(old::add, failure::set);
+        await(() -> old.size() == 3);
+        await(steering.pause(partition));
+        recreateTopic();
+
+        Delivery<String, String> first = old.getFirst();
+        Uni<?> commit = isTransactional
+                ? producer.inTransaction(tx -> done().invoke(() -> tx.acknowledge(first)))
+                : first.commit();
+
+        assertThatThrownBy(() -> await(commit)).isInstanceOf(CommitFailedException.class);
+        assertThat(await(client.admin().committed(group)).getOrDefault(partition, 0L))
+                .isZero();
+    }
+
+    @Test
+    void anInvalidTopicNameIsExplained() {
+        assertThatThrownBy(() -> await(producer.send(new ProducerRecord<>("a b", "v"))))
+                .isInstanceOf(InvalidTopicException.class)
+                .hasMessageContaining("\"a b\"")
+                .hasMessageContaining("letters, digits");
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.tests;
 
+import static io.tailrace.client.RecordFormat.strings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,9 +13,13 @@ import io.smallrye.reactive.messaging.health.HealthReport;
 import io.smallrye.reactive.messaging.kafka.DeserializationFailureHandler;
 import io.smallrye.reactive.messaging.kafka.api.IncomingKafkaRecordBatchMetadata;
 import io.smallrye.reactive.messaging.kafka.transactions.KafkaTransactions;
+import io.tailrace.client.ClientOptions;
+import io.tailrace.client.Producer;
+import io.tailrace.client.TailraceClient;
 import io.tailrace.client.messaging.TailraceConnector;
 import io.vertx.core.Context;
 import java.net.ConnectException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +28,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.TransactionAbortedException;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.LongDeserializer;
@@ -255,5 +261,35 @@ class ConnectorTest extends InMemoryFixture {
         await(() -> values("bills").size() >= 2);
         assertThat(values("bills")).containsExactly("a", "b");
         assertThat(values(dead)).containsExactly("bad");
+    }
+
+    @Test
+    void largeRecordsGoToTheDeadLetterQueue() {
+        write("x".repeat(600_000), "y".repeat(1_048_500));
+
+        consume(incoming("failure-strategy=dead-letter-queue"), message -> Uni.createFrom()
+                .failure(new IllegalArgumentException("bad order " + message.getPayload())));
+
+        awaitCommitted(2);
+        assertThat(values(dead).stream().map(String::length)).containsExactly(600_000, 1_048_500);
+    }
+
+    @Test
+    void aChannelOutlastsAnOutageBeyondTheDeliveryTimeout() {
+        Producer<String, String> hasty = TailraceClient.create(
+                        vertx, ClientOptions.of(address()).withDeliveryTimeout(Duration.ofMillis(500)))
+                .producer(strings(), strings());
+        AtomicInteger calls = new AtomicInteger();
+        write("pen");
+
+        consume(incoming(), message -> {
+            broker.setReachable(calls.incrementAndGet() > 1);
+            return hasty.send(new ProducerRecord<>("bills", (String) message.getPayload()))
+                    .onFailure()
+                    .invoke(() -> broker.setReachable(true));
+        });
+
+        await(() -> broker.committed(group).containsValue(1L));
+        assertThat(values("bills")).contains("pen");
     }
 }

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.tests;
+
+import static io.tailrace.client.RecordFormat.strings;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.smallrye.mutiny.helpers.test.AssertSubscriber;
+import io.tailrace.client.KafkaProperties;
+import io.tailrace.client.Membership;
+import io.tailrace.client.Start;
+import io.tailrace.client.TailraceClient;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.kafka.common.errors.UnknownTopicIdException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Streams of a topic that does not exist, as after a typing error, or no longer exists. */
+class MissingTopicsTest extends InMemoryFixture {
+
+    @ParameterizedTest
+    @ValueSource(strings = {"read", "readToEnd", "process"})
+    void creatingATopicIsLogged(String mode) {
+        try (LogLines log = new LogLines()) {
+            switch (mode) {
+                case "read" ->
+                    consumer.read(orders, Start.earliest()).subscribe().with(order -> {}, failure::set);
+                case "readToEnd" ->
+                    await(consumer.readToEnd(orders, Start.earliest()).collect().asList());
+                default -> run(consumer.process(group, orders, order -> done()));
+            }
+            await(() -> await(client.admin().topics()).contains(orders));
+            assertThat(log.all).anyMatch(line -> line.contains("topic " + orders + " does not exist"));
+        }
+    }
+
+    @Test
+    void withoutAutomaticCreationAReadFailsAndAMemberWaits() {
+        Map<String, String> properties = Map.of(
+                "bootstrap.servers", address(), "allow.auto.create.topics", "false", "delivery.timeout.ms", "500");
+        consumer = TailraceClient.create(vertx, new KafkaProperties(properties).options())
+                .consumer(strings(), strings());
+        try (LogLines log = new LogLines()) {
+            run(consumer.process(group, orders, order -> done()));
+            await(() -> log.all.contains("group " + group + " waits for topic " + orders + ", which does not exist"));
+        }
+        assertThatThrownBy(
+                        () -> await(consumer.readToEnd(orders, Start.earliest()).toUni()))
+                .isInstanceOf(UnknownTopicOrPartitionException.class)
+                .hasMessage("there is no topic " + orders);
+        assertThat(await(client.admin().topics())).doesNotContain(orders);
+
+        write("pen");
+        awaitCommitted(1);
+    }
+
+    @Test
+    void readToEndFailsIfItsTopicIsRecreated() {
+        String[] manyFetches = Collections.nCopies(10, "x".repeat(700_000)).toArray(String[]::new);
+        write(manyFetches);
+        AssertSubscriber<?> stream =
+                consumer.readToEnd(orders, Start.earliest()).subscribe().withSubscriber(AssertSubscriber.create(1));
+        stream.awaitItems(1, TIMEOUT);
+
+        broker.deleteTopic(orders);
+        write(manyFetches);
+
+        stream.request(Long.MAX_VALUE)
+                .awaitFailure(TIMEOUT)
+                .assertFailedWith(UnknownTopicIdException.class, "created again");
+    }
+
+    @Test
+    void aGroupThatStartsAtTheEndGetsAllOfARecreatedTopic() {
+        write("old");
+        List<String> seen = new CopyOnWriteArrayList<>();
+        run(consumer.process(Membership.of(group, orders).startingAt(Start.latest()), order -> done().invoke(
+                        () -> seen.add(order.value()))));
+        awaitCommitted(1);
+
+        broker.deleteTopic(orders);
+        write("new0", "new1");
+
+        await(() -> seen.contains("new1"));
+        assertThat(seen).containsExactly("new0", "new1");
+    }
+}
