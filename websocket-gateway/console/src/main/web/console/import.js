@@ -34,7 +34,8 @@ export function importFile(topic, known, wrote) {
   /** @type {ConstructorParameters<typeof RecordReader>[1] & {}} */
   let options = {};
   let checking = new AbortController();
-  const input = h('input', { type: 'file', name: 'file', required: true, onchange: () => relayout() });
+  let isPartlyWritten = false;
+  const input = h('input', { type: 'file', name: 'file', required: true, onchange: () => { isPartlyWritten = false; relayout(); } });
   const format = h('select', { name: 'format', onchange: () => relayout() }, FORMATS.map(([value, title]) => h('option', { value }, title)));
   const header = h('input', { type: 'number', name: 'header', min: '0', placeholder: 'detected; 0 for none', onchange: () => relayout() });
   const columns = h('div', { class: 'triple' });
@@ -49,7 +50,12 @@ export function importFile(topic, known, wrote) {
       const reader = new RecordReader(input.files[0], { ...options });
       // Ctrl Enter submits the form even while its button is disabled.
       if (!(await passed)) throw new Error('Nothing was written.');
-      await write(topic, reader, () => asked.dialog.open, tell).finally(wrote);
+      if (isPartlyWritten) throw new Error('A part of this file is written already. Choose a file with the rest.');
+      const progress = { written: 0 };
+      await write(topic, reader, progress, () => asked.dialog.open, tell).finally(() => {
+        isPartlyWritten = progress.written > 0;
+        wrote();
+      });
     },
   });
   let passed = Promise.resolve(false);
@@ -136,28 +142,27 @@ function records(number) {
 /**
  * Writes the records in batches. After a failure it awaits those in flight, so that the count is exact.
  *
- * @param {string} topic @param {RecordReader} reader @param {() => boolean} isWanted @param {(text: string) => void} tell
+ * @param {string} topic @param {RecordReader} reader @param {{ written: number }} progress @param {() => boolean} isWanted @param {(text: string) => void} tell
  */
-async function write(topic, reader, isWanted, tell) {
+async function write(topic, reader, progress, isWanted, tell) {
   /** @type {Promise<unknown>[]} */
   let batch = [];
   /** @type {{ line: number, why: string }[]} */
   const rejected = [];
-  let written = 0;
   let bytes = 0;
   let last = 0;
   let problem = '';
   try {
     for await (const { line, key, value, headers, timestamp } of reader) {
       batch.push(gateway().publish(topic, value, { key: key ?? undefined, headers, ...(timestamp !== null && { timestamp }) })
-        .then(() => written++, (/** @type {Error} */ failure) => rejected.push({ line, why: failure.message })));
+        .then(() => progress.written++, (/** @type {Error} */ failure) => rejected.push({ line, why: failure.message })));
       last = line;
       bytes += value?.length ?? 0;
       if (batch.length < AT_ONCE && bytes < BYTES_AT_ONCE) continue;
       await Promise.all(batch);
       batch = [];
       bytes = 0;
-      tell(`${count(written)} written`);
+      tell(`${count(progress.written)} written`);
       if (!isWanted()) problem = 'Cancelled';
       if (problem || rejected.length > 0) break;
     }
@@ -165,6 +170,7 @@ async function write(topic, reader, isWanted, tell) {
     problem = /** @type {Error} */ (unreadable).message; // the file has changed since it was checked
   }
   await Promise.all(batch);
+  const { written } = progress;
   if (!problem && rejected.length === 0) return toast(`Wrote ${records(written)}`);
   rejected.sort((a, b) => a.line - b.line);
   const lines = rejected.slice(0, 20).map((it) => it.line).join(', ') + (rejected.length > 20 ? ` and ${count(rejected.length - 20)} more` : '');

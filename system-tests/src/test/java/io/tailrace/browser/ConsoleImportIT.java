@@ -117,6 +117,8 @@ final class ConsoleImportIT {
         run("", "topics", "alter", "shrunk", "-c", "max.message.bytes=100000");
         browser.find("dialog button[type=submit]").click();
         browser.until("the count", () -> browser.shows("Wrote 500 records: those up to line 502, except line 502."));
+        browser.find("dialog button[type=submit]").click();
+        browser.until("the refusal", () -> browser.shows("A part of this file is written already."));
         assertThat(stored("shrunk")).hasSize(500);
     }
 
