@@ -51,9 +51,9 @@ final class PausedTlsConsumersTest {
         try (FileChannel file = FileChannel.open(segment);
                 ListenerFixture listener = start(keys, new ResponseMemory(4 << 20), file)) {
             for (int i = 0; i < CONSUMERS; i++) {
-                consumers.add(new RawClient(trusting.getSocketFactory().createSocket(), listener.port()));
-            }
-            for (RawClient consumer : consumers) {
+                RawClient consumer = new RawClient(trusting.getSocketFactory().createSocket(), listener.port());
+                consumers.add(consumer);
+                // The first send runs the handshake, which must not wait for those of the other consumers.
                 consumer.send(ApiKeys.FETCH, 12, 1, new FetchRequestData());
             }
 
