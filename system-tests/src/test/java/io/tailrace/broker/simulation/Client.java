@@ -42,6 +42,9 @@ final class Client {
     /** The name of a count. */
     static final String FAILED_PRODUCE = "failed produce requests";
 
+    /** The failures without CONCURRENT_TRANSACTIONS, which a healthy cluster returns while it writes markers. */
+    static final String DISTURBED_PRODUCE = "disturbed produce requests";
+
     private static final long REQUEST_TIMEOUT_MS = 10_000;
     private static final int FIRST_HOST = 100;
 
@@ -208,6 +211,9 @@ final class Client {
                 .andThen(result -> {
                     if (result.failed() || result.result().errorCode() != 0) {
                         cluster.count(FAILED_PRODUCE);
+                        if (result.failed() || result.result().errorCode() != Errors.CONCURRENT_TRANSACTIONS.code()) {
+                            cluster.count(DISTURBED_PRODUCE);
+                        }
                     }
                 });
     }

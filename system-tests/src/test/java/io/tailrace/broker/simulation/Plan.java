@@ -61,7 +61,8 @@ record Plan(
 
     static Plan of(Scenario scenario, SplittableRandom random) {
         if (scenario.kind() == Scenario.Kind.CLOCK_STEPS) {
-            return of(scenario, random, Syncs.ALWAYS, 2, List.of(SimFault.CLOCK_STEP));
+            // Frequent steps and slow syncs, so that steps meet waiting requests and followers that are behind.
+            return new Plan(scenario, List.of(SimFault.CLOCK_STEP), Syncs.ALWAYS, 2, 2, 300, 60, 100_000_000, 500_000);
         }
         if (scenario.kind() != Scenario.Kind.FAULTS && scenario.kind() != Scenario.Kind.TIERED) {
             return of(scenario, random, Syncs.ALWAYS, 2, List.of());

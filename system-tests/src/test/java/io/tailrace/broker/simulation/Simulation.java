@@ -162,7 +162,7 @@ public final class Simulation {
     /** Steps of the wall clock alone change no in-sync set, expel no member, and fail no transaction or record. */
     private void stepClocks(long durationMs) {
         await("replicas do not catch up", cluster::defects);
-        List<String> harms = List.of(GroupMember.EXPELLED, TransactionalProducer.FAILED, Client.FAILED_PRODUCE);
+        List<String> harms = List.of(GroupMember.EXPELLED, TransactionalProducer.FAILED, Client.DISTURBED_PRODUCE);
         List<Long> harmsBefore = harms.stream().map(cluster::countOf).toList();
         Map<String, TopicImage> topicsBefore = new TreeMap<>(cluster.image().topics());
         FaultInjector injector = new FaultInjector(cluster, workload, operator);
