@@ -36,6 +36,9 @@ const TOKEN_RETRIES = 10;
 /** The timeout of an HTTP request. The first one for a key can wait 30 s for the index. */
 const REQUEST_MS = 60_000;
 
+/** `get` sends a longer key as Base64, which is shorter than escaped text in most scripts. Proxies limit the length of an address. */
+const MAX_TEXT_KEY_CHARS = 500;
+
 /** The server's limit for the data of a member or a signal. */
 const MAX_DATA_BYTES = 1024;
 
@@ -259,8 +262,9 @@ class Tailrace {
 
   /** Resolves to the newest record of a key, or to null if there is none. */
   async get(topic, key) {
-    const encoded = bytes(key);
+    let encoded = bytes(key);
     if (encoded === null) throw unwritable("name the key: get(topic, 'mira')");
+    if (typeof encoded === 'string' && encoded.length > MAX_TEXT_KEY_CHARS && /[^\w.-]/.test(encoded)) encoded = bytes(new TextEncoder().encode(encoded));
     const query = new URLSearchParams(typeof encoded === 'string' ? { key: encoded } : { keyBase64: encoded.base64 });
     const { record } = await this.#request(topic, `value?${query}`);
     return record ? new Received(record, record.partition) : null;
@@ -278,8 +282,9 @@ class Tailrace {
     const json = parseOrUndefined(text);
     if (ok && json) return json;
     if (json?.code) throw new TailraceError(json.code, json.retriable, json.text);
+    if ([413, 414, 431].includes(status)) throw new TailraceError('too-large', false, `the key, filter or token is too long for the server or its proxy: status ${status}`);
     const code = { 401: 'not-authorized', 403: 'not-authorized', 404: 'unsupported' }[status] ?? 'unavailable';
-    throw new TailraceError(code, code === 'unavailable', `no result for ${response.url || path}: status ${status}${status === 401 && text ? `, ${text.trim().slice(0, 200)}` : ''}`);
+    throw new TailraceError(code, code === 'unavailable', `no result for ${(response.url || path).split('?')[0]}: status ${status}${status === 401 && text ? `, ${text.trim().slice(0, 200)}` : ''}`);
   }
 
   /** Tries each known node, beginning with the current one. */

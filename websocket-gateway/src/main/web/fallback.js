@@ -18,6 +18,12 @@ const OPEN_MS = 10_000;
 const BROKEN = 1006;
 const UNKNOWN_VISITOR = 4401;
 
+/** HEAD checks only the login here, for any name of a topic. Unlike /v1/topics, proxies for pages pass this route on. */
+const LOGIN_PATH = 'topics/-/records';
+
+/** The statuses for a body, an address or headers that are too long. */
+const TOO_LARGE = [413, 414, 431];
+
 /** A token is the version and the topic, then the place in each partition. */
 const HEAD_BYTES = 17;
 const MARK_BYTES = 24;
@@ -60,10 +66,10 @@ export class EventSocket {
     const frame = JSON.parse(text);
     const { type, id, seq } = frame;
     if (type === 'hello') this.#hello(frame);
-    else if (type === 'ping') this.#ask('topics', { method: 'HEAD' }).then(() => this.#say({ type: 'pong' }), (failure) => this.close(failure.code));
+    else if (type === 'ping') this.#ask(LOGIN_PATH, { method: 'HEAD' }).then(() => this.#say({ type: 'pong' }), (failure) => this.close(failure.code));
     else if (type === 'pub') this.#publish(frame);
     else if (type === 'sub' && !frame.group) this.#subscribe(frame);
-    else if (type === 'watch') this.#follow(id, new Stream(), (stream) => this.#watch(frame, stream));
+    else if (type === 'watch') this.#follow(id, new Stream(), (signal) => this.#watch(frame, signal));
     else if (type === 'credit') this.#streams.get(id)?.grant(frame);
     else if (type === 'unsub' || type === 'unwatch') this.#forget(id);
     else if (type !== 'release') this.#refuse({ id, seq }, 'unsupported', 'groups need a WebSocket, and the network lets none through');
@@ -92,15 +98,20 @@ export class EventSocket {
   }
 
   async #hello({ token, session }) {
+    const isNew = token !== this.#token;
     this.#token = token;
     this.#session ??= session;
+    let expiresIn;
     try {
-      const answer = await this.#ask('topics', { method: 'HEAD' });
+      const answer = await this.#ask(LOGIN_PATH, { method: 'HEAD' });
       if (!answer.ok) return this.close();
+      expiresIn = answer.headers.get('tailrace-expires-in');
     } catch (failure) {
       return this.close(failure.code);
     }
-    this.#say({ type: 'welcome', resumed: false, limits: LIMITS, features: ['keys', 'last', 'presence', 'schemas'] });
+    // A request keeps the token that it began with, so each stream continues in a new one.
+    for (const [id, stream] of this.#streams) if (isNew && stream.frame) this.#open(id, stream);
+    this.#say({ type: 'welcome', resumed: false, limits: LIMITS, features: ['keys', 'last', 'presence', 'schemas'], ...(expiresIn && { expiresInMs: Number(expiresIn) }) });
     if (this.#welcomed) return; // only the token is new
     this.#welcomed = true;
     globalThis.addEventListener?.('online', this.#retry);
@@ -119,23 +130,26 @@ export class EventSocket {
   // ---- reading
 
   #subscribe(frame) {
-    const open = [...this.#streams.values()].filter((it) => it.isOpen).length;
+    const open = [...this.#streams.values()].filter((it) => it.frame).length;
     if (open >= MOST_STREAMS && this.#base.startsWith('http:')) {
-      const text = `without WebSockets a page has ${MOST_STREAMS} subscriptions, as more would block its other requests; with https there is no such limit`;
+      const text = `without WebSockets a page has ${MOST_STREAMS} subscriptions, counting each presence with data, as more would block its other requests; with https there is no such limit`;
       this.#refuse({ id: frame.id }, 'limit', text);
     } else {
-      const stream = new Stream(frame.credit);
-      stream.isOpen = true;
-      this.#follow(frame.id, stream, () => this.#read(frame, stream));
+      this.#open(frame.id, new Stream(frame));
     }
+  }
+
+  #open(id, stream) {
+    this.#follow(id, stream, (signal) => this.#read(stream, signal));
   }
 
   async #follow(id, stream, run) {
     this.#streams.set(id, stream);
+    const signal = stream.restart();
     try {
-      await run(stream);
+      await run(signal);
     } catch (failure) {
-      if (!stream.signal.aborted) this.close(failure.code);
+      if (!signal.aborted) this.close(failure.code);
     }
   }
 
@@ -146,38 +160,48 @@ export class EventSocket {
 
   /** Ends the subscription with the server's error. Any other response comes from a proxy, and means that the server is down. */
   async #fail(id, answer) {
-    const { code, text, retriable } = await answer.json();
+    const { code, text, retriable } = await parse(answer);
     if (!code) throw new Error(`status ${answer.status}`);
     this.#forget(id);
     this.#refuse({ id }, code, text, retriable);
   }
 
-  async #read(frame, stream) {
+  async #read(stream, signal) {
+    const frame = { ...stream.frame, ...(stream.mark && { from: { token: stream.mark } }) };
     const { id, topic } = frame;
-    const answer = await this.#ask(`topics/${encodeURIComponent(topic)}/records?${address(frame, this.#session)}`, { headers: place(frame.from), signal: stream.signal });
+    const answer = await this.#ask(`topics/${encodeURIComponent(topic)}/records?${address(frame, this.#session)}`, { headers: place(frame.from), signal });
     if (!answer.ok) return this.#fail(id, answer);
     let run = [];
     for await (const { event, data, mark } of events(answer.body)) {
+      if (signal.aborted) return;
       if (event) {
-        this.#report(id, event, JSON.parse(data), mark);
+        stream.mark = mark || stream.mark;
+        this.#report(id, stream, event, JSON.parse(data), mark);
         continue;
       }
       run.push(data);
       if (!mark) continue; // a run that breaks off comes again, whole
-      await stream.hasRoom();
+      await stream.hasRoom(signal);
+      if (signal.aborted) return;
+      stream.mark = mark;
       const { partition } = JSON.parse(data);
       const bytes = run.reduce((sum, it) => sum + it.length, 0);
       stream.use(run.length, bytes);
       this.#say(`${JSON.stringify({ type: 'data', id, partition, bytes, token: part(mark, partition) }).slice(0, -1)},"records":[${run}]}`);
       run = [];
     }
-    if (!stream.signal.aborted) this.close();
+    if (!signal.aborted) this.close();
   }
 
-  #report(id, event, data, mark) {
-    if (event === 'begin' || event === 'position') {
+  #report(id, stream, event, data, mark) {
+    if (event === 'begin' && stream.begin && !hasKeysOf(data, stream.begin)) {
+      this.#forget(id);
+      this.#refuse({ id }, 'not-authorized', 'the new token does not open the same records; subscribe again to what it opens');
+    } else if (event === 'begin' || event === 'position') {
       const positions = Object.fromEntries(places(mark).map(({ partition, offset }) => [partition, { offset, token: part(mark, partition) }]));
-      this.#say({ type: event === 'begin' ? 'subbed' : event, id, positions, member: data.member, history: data.history });
+      const opens = event === 'begin' && (!stream.begin || stream.begin.member !== data.member);
+      if (event === 'begin') stream.begin = data;
+      this.#say({ type: opens ? 'subbed' : 'position', id, positions, member: data.member, history: data.history });
     } else if (event === 'added') {
       const { partition, offset } = places(mark).find((it) => it.partition === data.partition);
       this.#say({ type: 'assigned', id, partition, offset, token: part(mark, partition) });
@@ -189,10 +213,10 @@ export class EventSocket {
     }
   }
 
-  async #watch({ id, topic, key }, stream) {
+  async #watch({ id, topic, key }, signal) {
     const path = `topics/${encodeURIComponent(topic)}/presence?${new URLSearchParams(key === undefined ? {} : { key })}`;
-    for (let last; !stream.signal.aborted; await new Promise((resolve) => setTimeout(resolve, WATCH_MS))) {
-      const answer = await this.#ask(path, { signal: stream.signal });
+    for (let last; !signal.aborted; await new Promise((resolve) => setTimeout(resolve, WATCH_MS))) {
+      const answer = await this.#ask(path, { signal });
       if (!answer.ok) return this.#fail(id, answer);
       const text = await answer.text();
       if (text !== last) this.#say({ type: 'present', id, ...JSON.parse(text) });
@@ -227,7 +251,13 @@ export class EventSocket {
     const answer = await this.#ask(`topics/${encodeURIComponent(topic)}/records`, {
       method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(records.map(({ record }) => record)),
     });
-    const { results, ...reason } = await answer.json();
+    const { results, ...reason } = await parse(answer);
+    if (reason.code === 'rate-limit') {
+      // Nothing was written. A WebSocket would be slowed down too.
+      line.sent = [];
+      await new Promise((resolve) => setTimeout(resolve, 1000 * (Number(answer.headers.get('retry-after')) || 1)));
+      return this.#post(topic, line, records);
+    }
     if (!results && answer.status < 500 && records.length > 1) {
       // One record is invalid and none was written, so they are sent singly.
       for (const one of records) await this.#post(topic, line, [one]);
@@ -276,18 +306,29 @@ export class EventSocket {
 
 /** A streaming request and its subscription's credit. Without credit the client stops reading, so the server waits. */
 class Stream {
-  /** Whether it holds a connection. */
-  isOpen = false;
+  /** The "sub" frame. A stream without one only polls, and holds no connection. */
+  frame;
+  /** The resume token behind all that client.js has got. @type {string} */
+  mark;
+  /** The data of the last event "begin". */
+  begin;
   #over = new AbortController();
   #records;
   #bytes;
   /** @type {(value?: any) => void} */
   #wake = () => {};
-  signal = this.#over.signal;
 
-  constructor({ records = 0, bytes = 0 } = {}) {
-    this.#records = records;
-    this.#bytes = bytes;
+  constructor(frame) {
+    this.frame = frame;
+    this.#records = frame?.credit?.records ?? 0;
+    this.#bytes = frame?.credit?.bytes ?? 0;
+  }
+
+  /** Aborts the current request, and returns the signal for the next. */
+  restart() {
+    this.end();
+    this.#over = new AbortController();
+    return this.#over.signal;
   }
 
   use(records, bytes) {
@@ -300,13 +341,27 @@ class Stream {
     this.#wake();
   }
 
-  async hasRoom() {
-    while (this.#records <= 0 || this.#bytes <= 0) await new Promise((resolve) => (this.#wake = resolve));
+  async hasRoom(signal) {
+    while (!signal.aborted && (this.#records <= 0 || this.#bytes <= 0)) await new Promise((resolve) => (this.#wake = resolve));
   }
 
   end() {
     this.#over.abort();
+    this.#wake();
   }
+}
+
+/** Returns the JSON of a response. A request that is too long can be rejected without any, also by a proxy. */
+async function parse(answer) {
+  if (!TOO_LARGE.includes(answer.status)) return answer.json();
+  return answer.json().catch(() => ({ code: 'too-large', retriable: false, text: `the request is too long for the server or its proxy: status ${answer.status}` }));
+}
+
+/** Returns true if a stream has every key of an earlier one. "begin" lists keys only if the token opens fewer than the filter asks for. */
+function hasKeysOf({ keys, keyPrefixes }, earlier) {
+  if (!keys || !earlier.keys) return !keys;
+  const hasPrefix = (key) => keyPrefixes.some((prefix) => key.startsWith(prefix));
+  return earlier.keys.every((key) => keys.includes(key) || hasPrefix(key)) && earlier.keyPrefixes.every(hasPrefix);
 }
 
 /** Resume tokens go in a header, as the length of an address is limited. */

@@ -32,7 +32,7 @@ async function serverThat({ stream, write, open = (port) => connect(`ws://127.0.
   const server = createServer(async (request, response) => {
     const { pathname, searchParams } = new URL(request.url, 'http://x');
     if (request.headers.upgrade) return response.writeHead(426).end();
-    if (!pathname.endsWith('/records')) return response.end();
+    if (request.method === 'HEAD' || !pathname.endsWith('/records')) return response.end();
     if (request.method === 'GET') return stream(response, searchParams, request.headers);
     let body = '';
     for await (const piece of request) body += piece;
@@ -83,10 +83,12 @@ test('a client with a relative address falls back too, and takes a new token the
       response.write(`event: begin\ndata: {}\nid: ${token([0, 0])}\n\n${data(0, 0, token([0, 1]))}`);
     },
   });
-  await client.subscribe('t').next();
+  const first = client.subscribe('t');
+  await first.next();
   await client.refreshToken('new');
+  await first.next(); // an open stream continues with the new token
   await client.subscribe('t').next();
-  assert.deepEqual(logins, ['Bearer old', 'Bearer new']);
+  assert.deepEqual(logins, ['Bearer old', 'Bearer new', 'Bearer new']);
   client.close();
 });
 
@@ -124,7 +126,7 @@ test('what needs a WebSocket, or one connection too many, is rejected with the r
   await assert.rejects(client.subscribe('t', { group: 'g' }).next(), { code: 'unsupported', message: /groups need a WebSocket/ });
   await assert.rejects(client.share('t', { group: 'g' }).next(), /groups need a WebSocket/);
   const waiting = Array.from({ length: 4 }, () => client.subscribe('t').next());
-  await assert.rejects(client.subscribe('t').next(), { code: 'limit', message: /4 subscriptions/ });
+  await assert.rejects(client.subscribe('t').next(), { code: 'limit', message: /4 subscriptions, counting each presence/ });
   client.close();
   await Promise.all(waiting);
 });
