@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.log;
 
+import java.util.concurrent.atomic.AtomicLong;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tailrace.cluster.bus.LogReplay;
@@ -54,6 +55,9 @@ public final class Revocations {
      */
     private static final long MAX_USERS = Math.clamp(Runtime.getRuntime().maxMemory() / 4096, 10_000, 1_000_000);
 
+    /** With the lifetime of a token, this stays within the time for which the topic keeps a revocation. */
+    private static final long MAX_LEAD_MS = TimeUnit.HOURS.toMillis(1);
+
     private static final long PURGE_MS = 60_000;
     private static final int CREATE_TIMEOUT_MS = 30_000;
     private static final long RETRY_MS = 250;
@@ -75,6 +79,7 @@ public final class Revocations {
     private final Map<User, Long> revokedAtMs = new ConcurrentHashMap<>();
     private final Set<Runnable> listeners = new CopyOnWriteArraySet<>();
     private final AtomicBoolean isFollowing = new AtomicBoolean();
+    private final AtomicLong latestIssuedMs = new AtomicLong();
     private volatile boolean isLoaded;
     private volatile boolean closed;
     private volatile List<String> problems = List.of();
@@ -107,7 +112,23 @@ public final class Revocations {
     }
 
     public boolean isRevoked(Token token) {
+        onToken(token);
         return token.issuedMs() <= revokedAtMs.getOrDefault(new User(token.maker(), token.holder()), -1L);
+    }
+
+    /** Notes a token that this node has issued or checked, so that every later revocation of its user covers it. */
+    public void onToken(Token token) {
+        if (token.issuedMs() > latestIssuedMs.get()) {
+            latestIssuedMs.accumulateAndGet(token.issuedMs(), Math::max);
+        }
+    }
+
+    /**
+     * Returns the issue time up to which a revocation ends tokens. It is ahead of the clock if that has been set back, or
+     * is behind another node's. The lead is bounded, because the user's new tokens are rejected for that long.
+     */
+    long cutoffMs(long nowMs) {
+        return Math.clamp(latestIssuedMs.get(), nowMs, nowMs + MAX_LEAD_MS);
     }
 
     public boolean isFull() {
@@ -128,12 +149,12 @@ public final class Revocations {
      * context when that is durable, {@link #isRevoked} says so on this node, and the listeners have run.
      */
     public Future<Void> revoke(String maker, String name) {
-        long nowMs = System.currentTimeMillis();
-        byte[] value = JsonObject.of("issuer", maker, "name", name, "at", nowMs)
+        long cutoffMs = cutoffMs(System.currentTimeMillis());
+        byte[] value = JsonObject.of("issuer", maker, "name", name, "at", cutoffMs)
                 .toBuffer()
                 .getBytes();
         return write(new NewRecord(0, null, value, List.of()), WRITE_ATTEMPTS).map(durable -> {
-            revokedAtMs.merge(new User(maker, name), nowMs, Math::max);
+            revokedAtMs.merge(new User(maker, name), cutoffMs, Math::max);
             listeners.forEach(Runnable::run);
             return durable;
         });

@@ -69,6 +69,7 @@ public record TokensResource(Access access, Revocations revocations) {
             throw BadFrameException.of(
                     "the topics and keys are too long for a token; end them with * to stand for many");
         } else {
+            revocations.onToken(made);
             access.audit(AccessEvent.tokenMade(maker, made));
             Answers.json(ctx.response(), 200, JsonObject.of("token", token.get(), "expires", untilMs));
         }

@@ -45,6 +45,7 @@ public record SharedRecords(int partition, String json, int count, long bytes, L
         Set<Long> found = new HashSet<>();
         long bytes = 0;
         for (RecordBatch batch : batches.batches()) {
+            batch.ensureValid();
             if (batch.isControlBatch()) {
                 continue;
             }
