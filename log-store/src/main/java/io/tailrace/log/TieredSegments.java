@@ -3,6 +3,7 @@ package io.tailrace.log;
 
 import io.tailrace.log.LogConfig.RetentionConfig;
 import io.tailrace.log.retention.RetainedSegment;
+import io.tailrace.log.retention.RetentionPolicy;
 import io.tailrace.log.segment.SegmentRange;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,6 +56,29 @@ public final class TieredSegments {
     }
 
     /**
+     * Returns the offset below which {@link #deleteUploaded} would delete the segments, or the log start offset if it
+     * would delete no record.
+     */
+    public static long expiredEnd(PartitionLog log, long uploadedEnd, long highWatermark, long nowMs) {
+        LogState state = log.state();
+        long end = Math.min(uploadedEnd, highWatermark);
+        long timestampMs = state.shard().timestamp(nowMs);
+        boolean isDiskLow = log.isDiskLow(nowMs);
+        long retried = isDiskLow ? end : log.producers().firstRetriableOffset(timestampMs - RETRY_WINDOW_MS);
+        return state.guarded(() -> {
+            long start = state.logStartOffset();
+            List<RetainedSegment> segments = RetentionPass.describe(state, nowMs);
+            int count = RetentionPolicy.deletable(
+                    segments,
+                    isDiskLow ? KEEP_NOTHING : log.config().retention(),
+                    start,
+                    Math.min(end, Math.max(retried, start)),
+                    timestampMs);
+            return count == 0 ? start : Math.max(start, segments.get(count - 1).endOffset());
+        });
+    }
+
+    /**
      * Applies the local retention to the segments that are already in the remote store, which are those below
      * {@code uploadedEnd}. If the disk is nearly full, it deletes all of them, without waiting for
      * {@code file.delete.delay.ms}.
@@ -62,13 +86,11 @@ public final class TieredSegments {
      * @return the number of deleted segments
      */
     public static int deleteUploaded(PartitionLog log, long uploadedEnd, long highWatermark, long nowMs) {
-        long end = Math.min(uploadedEnd, highWatermark);
+        long end = Math.min(highWatermark, expiredEnd(log, uploadedEnd, highWatermark, nowMs));
+        int deleted = log.deleteOldSegments(KEEP_NOTHING, nowMs, end);
         if (log.isDiskLow(nowMs)) {
-            int deleted = log.deleteOldSegments(KEEP_NOTHING, nowMs, end);
             log.state().shard().removals().skipDelay(log.state().files().directory(), nowMs);
-            return deleted;
         }
-        long retried = log.producers().firstRetriableOffset(log.state().shard().timestamp(nowMs) - RETRY_WINDOW_MS);
-        return log.deleteOldSegments(nowMs, Math.min(end, Math.max(retried, log.logStartOffset())));
+        return deleted;
     }
 }

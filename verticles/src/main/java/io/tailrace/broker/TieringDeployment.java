@@ -23,6 +23,7 @@ import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
@@ -50,19 +51,17 @@ final class TieringDeployment implements CommandConfigsApi.Resource {
         this.vertx = vertx;
         RemoteStorageMeters.register(metrics.registry(), status);
         this.rules = RemoteStorageKeys.of(config);
-        this.reader = rules.map(
-                it -> new RemoteReader(it, () -> links.remoteStore(vertx, it), metadata.view(), disk, status));
-        this.tiering = rules.map(it -> new TieringVerticle(
-                it,
-                new TieringDependencies(
-                        config.node().id(),
-                        bus,
-                        metadata.view(),
-                        metadata.controller(),
-                        metadata.properties()::layers,
-                        () -> links.remoteStore(vertx, it),
-                        new SyncPriority(metrics.logs()),
-                        status)));
+        Function<TieringSettings, TieringDependencies> dependencies = it -> new TieringDependencies(
+                config.node().id(),
+                bus,
+                metadata.view(),
+                metadata.controller(),
+                metadata.properties()::layers,
+                () -> links.remoteStore(vertx, it),
+                new SyncPriority(metrics.logs()),
+                status);
+        this.reader = rules.map(it -> new RemoteReader(it, dependencies.apply(it), disk));
+        this.tiering = rules.map(it -> new TieringVerticle(it, dependencies.apply(it)));
     }
 
     /**

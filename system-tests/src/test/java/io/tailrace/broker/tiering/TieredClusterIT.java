@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -27,6 +28,8 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
@@ -124,6 +127,61 @@ final class TieredClusterIT {
         }
     }
 
+    @Test
+    void aReplicaThatHasLostSegmentsIsCopiedAgain() throws Exception {
+        try (Admin admin = nodes[2].admin()) {
+            createOnTwoNodes(admin, "local.retention.bytes", "-2");
+            write(nodes[0], EVENTS, 0, 7);
+            eventually(() -> assertThat(Tiers.offset(admin, EVENTS, OffsetSpec.latestTiered()))
+                    .isEqualTo(5));
+            Tiers.configure(admin, EVENTS, "remote.log.copy.disable", "true");
+            write(nodes[0], EVENTS, 7, 16);
+            stop(1);
+            for (int base : List.of(0, 3, 6)) {
+                Files.delete(dir.resolve("node1/events-0/%020d.log".formatted(base)));
+            }
+            start(1);
+            eventually(() -> assertThat(partition(admin).isr()).hasSize(2));
+
+            eventually(() -> admin.electLeaders(ElectionType.PREFERRED, Set.of(EVENTS))
+                    .all()
+                    .get());
+
+            eventually(() -> assertThat(dir.resolve("node1/events-0/00000000000000000006.log"))
+                    .exists());
+            assertThat(read(nodes[1], EVENTS)).isEqualTo(numbers(0, 16));
+        }
+    }
+
+    @Test
+    void aFollowerKeepsItsSegmentsUntilItFindsTheirObjects() throws Exception {
+        try (Admin admin = nodes[2].admin()) {
+            createOnTwoNodes(admin);
+            write(nodes[0], EVENTS, 0, 4);
+            awaitLocalStart(admin, EVENTS, 3);
+            stop(2);
+            Path mount = dir.resolve("mount");
+            start(2, "remote.storage.to", mount.toString());
+            eventually(() -> assertThat(partition(admin).isr()).hasSize(2));
+
+            write(nodes[0], EVENTS, 4, 10);
+            awaitLocalStart(admin, EVENTS, 9);
+            write(nodes[0], EVENTS, 10, 13);
+            awaitLocalStart(admin, EVENTS, 12);
+
+            Path segment = dir.resolve("node2/events-0/00000000000000000003.log");
+            assertThat(segment).exists();
+            stop(2);
+            start(2);
+            eventually(() -> assertThat(segment).doesNotExist());
+        }
+    }
+
+    private static void createOnTwoNodes(Admin admin, String... settings) {
+        NewTopic topic = new NewTopic("events", Map.of(0, List.of(1, 2))).configs(Tiers.map(topicSettings(settings)));
+        eventually(() -> admin.createTopics(List.of(topic)).all().get());
+    }
+
     private static void move(Admin admin, Integer... replicas) throws Exception {
         admin.alterPartitionReassignments(Map.of(EVENTS, Optional.of(new NewPartitionReassignment(List.of(replicas)))))
                 .all()
@@ -139,26 +197,27 @@ final class TieredClusterIT {
         return ClusterProcesses.describe(admin, "events").partitions().getFirst();
     }
 
-    private void start(int id) {
+    private void start(int id, String... more) {
+        String[] settings = tiers.settings(
+                "node.id",
+                Integer.toString(id),
+                "listeners",
+                "PLAINTEXT://127.0.0.1:" + ports.get(id - 1),
+                "cluster.listener",
+                addresses.get(id - 1),
+                "cluster.secret",
+                "the secret of the tests",
+                "controller.quorum.bootstrap.servers",
+                String.join(",", addresses),
+                "broker.rack",
+                "rack-" + id,
+                "replica.selector.class",
+                "org.apache.kafka.common.replica.RackAwareReplicaSelector",
+                "controlled.shutdown.wait.ms",
+                "0");
         nodes[id - 1] = BrokerFixture.start(
                 dir.resolve("node" + id),
-                tiers.settings(
-                        "node.id",
-                        Integer.toString(id),
-                        "listeners",
-                        "PLAINTEXT://127.0.0.1:" + ports.get(id - 1),
-                        "cluster.listener",
-                        addresses.get(id - 1),
-                        "cluster.secret",
-                        "the secret of the tests",
-                        "controller.quorum.bootstrap.servers",
-                        String.join(",", addresses),
-                        "broker.rack",
-                        "rack-" + id,
-                        "replica.selector.class",
-                        "org.apache.kafka.common.replica.RackAwareReplicaSelector",
-                        "controlled.shutdown.wait.ms",
-                        "0"));
+                Stream.concat(Stream.of(settings), Stream.of(more)).toArray(String[]::new));
     }
 
     private void stop(int id) {

@@ -6,7 +6,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.Arrays;
-import java.util.HashSet;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -31,7 +32,7 @@ public final class SimStore implements ObjectStore {
 
     private final Scheduler scheduler;
     private final NavigableMap<String, byte[]> objects = new TreeMap<>();
-    private final Set<String> written = new HashSet<>();
+    private final Map<String, byte[]> written = new HashMap<>();
     private int faultPercent;
     private boolean hangs;
 
@@ -54,9 +55,6 @@ public final class SimStore implements ObjectStore {
 
     @Override
     public Upload create(String name) {
-        if (!written.add(name)) {
-            scheduler.violation("the object " + name + " is written twice");
-        }
         ByteArrayOutputStream content = new ByteArrayOutputStream();
         return new Upload() {
             @Override
@@ -66,6 +64,10 @@ public final class SimStore implements ObjectStore {
 
             @Override
             public void finish() throws IOException {
+                byte[] earlier = written.putIfAbsent(name, content.toByteArray());
+                if (earlier != null && !Arrays.equals(earlier, content.toByteArray())) {
+                    scheduler.violation("the object " + name + " is written again with other bytes");
+                }
                 Fault fault = nextFault();
                 byte[] bytes = damage(content.toByteArray(), fault);
                 request(fault, () -> objects.put(name, bytes));

@@ -12,7 +12,7 @@ import javax.crypto.spec.SecretKeySpec;
 /**
  * AES-256-GCM over the frames of one object. A frame has 16 KiB of content, the last one fewer, and then a tag of 16 bytes.
  *
- * <p>The nonce is the number of the frame. That is safe because the key depends on the object's name, and no name is written twice.
+ * <p>The nonce is the number of the frame. That is safe because the key depends on the object's name, and a name always has the same content.
  */
 final class ObjectCipher {
 

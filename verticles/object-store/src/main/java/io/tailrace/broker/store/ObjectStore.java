@@ -5,7 +5,8 @@ import java.io.IOException;
 import java.util.function.Consumer;
 
 /**
- * Objects that are written once and never changed. A name is {@code folder/.../leaf}, of letters, digits and {@code - _ .}.
+ * Objects that never change: a name is written again only with the same bytes, to replace a lost or damaged object.
+ * A name is {@code folder/.../leaf}, of letters, digits and {@code - _ .}.
  *
  * <p>All methods block, and fail when the store is silent for longer than its timeout. A request that failed may still take effect later.
  * Safe from any thread but an event loop.

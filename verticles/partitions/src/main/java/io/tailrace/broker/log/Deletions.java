@@ -10,6 +10,7 @@ import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.RemoteChange;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.log.disk.StorageException;
+import io.tailrace.protocol.time.SteadyClock;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -24,8 +25,8 @@ import org.slf4j.LoggerFactory;
  * Serves DeleteRecords (KIP-107). The leader raises its log start offset at once. It responds when every live replica
  * has done so too, so that a new leader cannot serve the deleted records again.
  *
- * <p>The log start offset of a tiered partition is stored in the cluster metadata, so the request also waits for the
- * controller.
+ * <p>The log start offset of a tiered partition is stored in the cluster metadata. Its replicas delete nothing until
+ * the controller has recorded the new offset.
  *
  * <p>As in Kafka, the request's timeout covers only the wait for other replicas, not the leader's own sync.
  *
@@ -164,12 +165,18 @@ final class Deletions {
         if (target < 0 || target > highWatermark) {
             return refused(Errors.OFFSET_OUT_OF_RANGE);
         }
-        partition.log().advanceLogStart(target);
         asked.waiting[part] = partition;
         asked.targets[part] = target;
-        leaders.onLogChanged(partition, nowMs);
         if (asked.tiered.get(part)) {
-            trimRemoteLog(partition, target);
+            // The first change creates the remote log, which must not start before the local one.
+            trimRemoteLog(
+                    partition,
+                    partition.remote() == null
+                            ? Math.max(target, partition.log().logStartOffset())
+                            : target);
+        } else {
+            partition.log().advanceLogStart(target);
+            leaders.onLogChanged(partition, nowMs);
         }
         return progress(partition, target, asked.tiered.get(part));
     }
@@ -191,10 +198,17 @@ final class Deletions {
      * Returns the current result for one partition. It is REQUEST_TIMED_OUT while the deletion is incomplete, which is
      * what the request gets at its timeout.
      */
-    private static DeleteRecords.Result progress(HostedPartition partition, long target, boolean isTiered) {
+    private DeleteRecords.Result progress(HostedPartition partition, long target, boolean isTiered) {
         Errors error = Lookups.check(partition, -1);
         if (error != Errors.NONE) {
             return refused(error);
+        }
+        try {
+            if (TieredLogs.applyRemoteStart(partition)) {
+                leaders.onLogChanged(partition, SteadyClock.nowMs());
+            }
+        } catch (StorageException unreadable) {
+            return refused(Errors.KAFKA_STORAGE_ERROR);
         }
         long low = partition.leader().lowWatermark(partition.log().logStartOffset());
         RemoteLog remote = partition.remote();

@@ -119,7 +119,7 @@ final class Followers {
                     case FollowerEffect.Sync it -> touched.add(partition, 0);
                     case FollowerEffect.AdvanceHighWatermark it ->
                         reads.onVisible(partition, partition.becameVisible(before, it.highWatermark()));
-                    case FollowerEffect.AdvanceLogStart it -> partition.log().advanceLogStart(it.offset());
+                    case FollowerEffect.AdvanceLogStart it -> TieredLogs.followStart(partition, it.offset());
                 }
             }
             if (refused != Errors.NONE) {

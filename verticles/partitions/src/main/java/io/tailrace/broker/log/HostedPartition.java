@@ -38,6 +38,9 @@ final class HostedPartition {
 
     private @Nullable RemoteLog remote;
 
+    /** The start of the leader's local log in its last response. Set only for a follower of a tiered partition. */
+    private long leaderStartOffset;
+
     /**
      * The bytes appended since the partition was opened, and how many of them have been reported to waiting fetches as
      * readable.
@@ -233,17 +236,18 @@ final class HostedPartition {
         remote = log;
     }
 
-    /**
-     * Returns the log start offset that clients see. For a tiered partition, that is normally the start of the remote
-     * log. If the local log starts after the end of the remote log, a leader returns the local start, because the
-     * records in between must have been deleted. On a follower such a gap may only mean that its metadata is outdated.
-     */
+    long leaderStartOffset() {
+        return leaderStartOffset;
+    }
+
+    void leaderStartOffset(long offset) {
+        leaderStartOffset = offset;
+    }
+
+    /** Returns the log start offset that clients see. For a tiered partition, that is the start of the remote log. */
     long startOffset() {
         RemoteLog known = remote;
-        long localStart = log.logStartOffset();
-        return known == null || (localStart > known.endOffset() && leader.isLeading())
-                ? localStart
-                : known.startOffset();
+        return known == null ? log.logStartOffset() : known.startOffset();
     }
 
     /**

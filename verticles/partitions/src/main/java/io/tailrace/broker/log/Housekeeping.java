@@ -3,7 +3,6 @@ package io.tailrace.broker.log;
 
 import io.tailrace.broker.nodes.StateMemory;
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.log.LogFailure;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.ProducerMemory;
@@ -35,6 +34,7 @@ final class Housekeeping {
     private final HostedPartitions partitions;
     private final ColdReads coldReads;
     private final Runnable onLogLost;
+    private final TieredLogs tiered;
     private final long retentionCheckMs;
 
     /**
@@ -64,11 +64,12 @@ final class Housekeeping {
             Vertx vertx,
             HostedPartitions partitions,
             ColdReads coldReads,
-            Runnable onLogLost,
+            ShardDependencies deps,
             long retentionCheckMs,
             long nowMs) {
         this.coldReads = coldReads;
-        this.onLogLost = onLogLost;
+        this.onLogLost = deps.onLogLost();
+        this.tiered = new TieredLogs(vertx.getOrCreateContext(), partitions, deps.remoteStore());
         this.producerMemory = StateMemory.of(vertx, StateMemory.Kind.PRODUCERS);
         this.removalThread = vertx.createSharedWorkerExecutor("tailrace-removal", 1);
         this.partitions = partitions;
@@ -151,6 +152,7 @@ final class Housekeeping {
     /** Stops the background work. Whatever is unfinished is done after the node's next start. */
     void stop() {
         stopping = true;
+        tiered.stop();
     }
 
     /** Returns true while a step is queued, or files are being deleted. */
@@ -184,12 +186,7 @@ final class Housekeeping {
         if (log == null) {
             return;
         }
-        RemoteLog remote = partitions.remoteLog(key);
-        boolean mayBeOld = log.mayHaveOldSegments(nowMs)
-                || (remote != null
-                        && log.isOnline()
-                        && log.isDiskLow(nowMs)
-                        && log.logStartOffset() < remote.endOffset());
+        boolean mayBeOld = log.mayHaveOldSegments(nowMs) || tiered.mayDelete(key, log, nowMs);
         boolean mayBeDirty = !log.isInMemory() && log.mayBeDirty(nowMs);
         if (!log.isInMemory()) {
             // Try again to close the idle partition. A waiting fetch may have prevented that when its log was unloaded.
@@ -210,20 +207,19 @@ final class Housekeeping {
 
     private void retain(HostedPartition partition, PartitionKey key, long nowMs) {
         partition.log().expireProducers(nowMs);
-        long startBefore = partition.log().logStartOffset();
-        int deleted = partitions.isTiered(key)
-                ? TieredLogs.deleteUploaded(partition, nowMs)
-                : partition.log().deleteOldSegments(nowMs, partition.leader().highWatermark());
-        if (deleted > 0 || partition.log().logStartOffset() > startBefore) {
-            partitions.onLogChanged(partition, nowMs);
+        if (partitions.isTiered(key) || partition.remote() != null) {
+            tiered.retain(partition, nowMs);
+            return;
         }
+        int deleted =
+                partition.log().deleteOldSegments(nowMs, partition.leader().highWatermark());
         if (deleted > 0) {
+            partitions.onLogChanged(partition, nowMs);
             LOG.info(
-                    "topic={} partition={}: retention deleted {} segments, the {} starts at {}",
+                    "topic={} partition={}: retention deleted {} segments, the log starts at {}",
                     partition.topic().name(),
                     key.partition(),
                     deleted,
-                    partition.remote() == null ? "log" : "local log",
                     partition.log().logStartOffset());
         }
     }

@@ -187,8 +187,7 @@ public final class PartitionLogVerticle extends VerticleBase {
                 parked,
                 followers,
                 partitions);
-        housekeeping =
-                new Housekeeping(vertx, partitions, coldReads, deps.onLogLost(), rules.retentionCheckMs(), nowMs);
+        housekeeping = new Housekeeping(vertx, partitions, coldReads, deps, rules.retentionCheckMs(), nowMs);
         moves = new DirectoryMoves(vertx, partitions, deps, this::idleTurn);
         recent.tick(nowMs);
         tickId = Metronome.setPeriodic(vertx, Housekeeping.CLEAN_UP_MS, () -> {
@@ -348,10 +347,10 @@ public final class PartitionLogVerticle extends VerticleBase {
         commit.endTurn(queue.isEmpty() && backPressure.isEmpty() && !followers.isPipelining(), nowMs, this::afterSync);
 
         // 2. Queue all replies that this write or the last sync has made possible.
+        deletions.check(); // may raise a log start offset, which the parked fetches of followers must get
         parked.endTurn();
         leaders.answerUnacknowledged();
         followers.answer(partitions, nowMs);
-        deletions.check();
         proposals.flush(leaders, partitions.brokerEpoch(), () -> endTurn(readClocks()));
 
         // 3. Send the replies, and set the timer for the requests that still wait.

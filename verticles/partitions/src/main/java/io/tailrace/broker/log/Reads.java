@@ -163,7 +163,9 @@ final class Reads {
      * or a new log start offset.
      */
     private boolean needsResponseNow(Read.Follower follower, HostedPartition partition, Read.Part part) {
-        return (followersServe && partition.hasNewHighWatermarkFor(follower.nodeId())) || startsLater(partition, part);
+        // A follower of a tiered partition may keep uploaded records for long, so only deleted records are urgent.
+        return (followersServe && partition.hasNewHighWatermarkFor(follower.nodeId()))
+                || (startsLater(partition, part) && part.logStartOffset() < partition.startOffset());
     }
 
     /** Returns true if the follower must advance its log start. A DeleteRecords request may be waiting for that. */

@@ -20,4 +20,12 @@ public interface RemoteStore {
 
     /** Returns the first record whose timestamp is at least {@code timestampMs}. */
     Future<Optional<TimestampedOffset>> search(PartitionKey partition, RemoteLog log, long timestampMs);
+
+    /**
+     * Checks the objects of an offset range in order, and writes a missing or damaged one again from the local log.
+     * Returns the offset up to which they are good. It may stop early, so that other partitions get their turn.
+     *
+     * @param isFull whether to read the records too, and not only each object's index
+     */
+    Future<Long> confirm(PartitionKey partition, long fromOffset, long toExclusive, boolean isFull);
 }

@@ -2,6 +2,7 @@
 package io.tailrace.broker.log;
 
 import io.tailrace.cluster.bus.DescribeSegments;
+import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.ReadForUpload;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.log.LogRead;
@@ -9,7 +10,14 @@ import io.tailrace.log.PartitionLog;
 import io.tailrace.log.TieredSegments;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.txn.AbortedTransaction;
+import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.Context;
+import java.util.HashSet;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +37,24 @@ final class TieredLogs {
 
     private static final int MIN_OBJECT_BYTES = 256 << 10;
 
-    private TieredLogs() {}
+    private final Context shard;
+    private final HostedPartitions partitions;
+    private final Optional<RemoteStore> store;
+
+    /** The partitions whose objects are being checked. */
+    private final Set<PartitionKey> confirming = new HashSet<>();
+
+    private boolean isStopped;
+
+    TieredLogs(Context shard, HostedPartitions partitions, Optional<RemoteStore> store) {
+        this.shard = shard;
+        this.partitions = partitions;
+        this.store = store;
+    }
+
+    void stop() {
+        isStopped = true;
+    }
 
     /**
      * Makes sure that a new leader's local log continues where the uploaded records end, and restarts it there if not.
@@ -58,23 +83,147 @@ final class TieredLogs {
         if (remote.lastEpoch() < 0 || log.logStartOffset() >= remote.endOffset()) {
             return false;
         }
+        if (!remote.spans().isEmpty()) {
+            // A log that has reached the epoch of the last upload continues the uploader's log. Earlier releases took
+            // lastEpoch from a batch without checking it, so it is the weaker evidence.
+            int uploadEpoch = remote.spans().getLast().object().leaderEpoch();
+            if (log.latestEpoch() >= uploadEpoch || remote.lastEpoch() > uploadEpoch) {
+                return false;
+            }
+        }
         int epoch = log.epochAt(remote.endOffset() - 1);
         return epoch >= 0 && epoch != remote.lastEpoch();
     }
 
-    /**
-     * Applies the local retention of a tiered partition. Only segments that have been uploaded are deleted. Returns the
-     * number of deleted segments.
-     */
-    static int deleteUploaded(HostedPartition partition, long nowMs) {
-        PartitionLog log = partition.log();
-        RemoteLog remote = partition.remote();
-        long highWatermark = partition.leader().highWatermark();
-        if (remote != null) {
-            log.advanceLogStart(Math.min(remote.startOffset(), highWatermark));
+    /** Passes the leader's log start offset to a follower. A tiered follower adopts it as {@link LocalDeletion} allows. */
+    static void followStart(HostedPartition partition, long leaderStart) {
+        if (partition.remote() == null) {
+            partition.log().advanceLogStart(leaderStart);
+        } else {
+            partition.leaderStartOffset(leaderStart);
+            applyRemoteStart(partition);
         }
-        long uploadedEnd = Math.max(log.logStartOffset(), remote == null ? 0 : remote.endOffset());
-        return TieredSegments.deleteUploaded(log, uploadedEnd, highWatermark, nowMs);
+    }
+
+    /** Raises the local start to the start of the remote log. Returns true if it has moved. */
+    static boolean applyRemoteStart(HostedPartition partition) {
+        RemoteLog remote = partition.remote();
+        long end = remote == null
+                ? 0
+                : LocalDeletion.orderedEnd(remote, partition.leader().highWatermark());
+        boolean moves = end > partition.log().logStartOffset();
+        if (moves) {
+            partition.log().advanceLogStart(end);
+        }
+        return moves;
+    }
+
+    /** Returns true if {@link #retain} may delete records that the local retention would keep. It loads no log. */
+    boolean mayDelete(PartitionKey key, PartitionLog log, long nowMs) {
+        RemoteLog remote = partitions.remoteLog(key);
+        if (remote == null || !log.isOnline()) {
+            return false;
+        }
+        HostedPartition open = partitions.hosted(key);
+        long leaderStart = open == null || open.leader().isLeading() ? 0 : open.leaderStartOffset();
+        return log.logStartOffset() < Math.min(remote.endOffset(), log.isDiskLow(nowMs) ? Long.MAX_VALUE : leaderStart);
+    }
+
+    /** Deletes the local records that {@link LocalDeletion} allows. Uploaded ones go when the store has responded. */
+    void retain(HostedPartition partition, long nowMs) {
+        if (applyRemoteStart(partition)) {
+            partitions.onLogChanged(partition, nowMs);
+        }
+        PartitionLog log = partition.log();
+        deleteSegments(partition, log.logStartOffset(), nowMs);
+        RemoteLog remote = partition.remote();
+        PartitionKey key = partition.key();
+        if (remote == null || store.isEmpty() || confirming.contains(key)) {
+            return;
+        }
+        LocalDeletion rule = rule(partition, remote, nowMs);
+        long from = log.logStartOffset();
+        if (rule.unwantedEnd() > from) {
+            confirming.add(key);
+            store.get()
+                    .confirm(key, from, rule.unwantedEnd(), rule.needsFullCheck())
+                    .onComplete(confirmed -> shard.runOnContext(onShard -> {
+                        confirming.remove(key);
+                        // The store reports its failures, and the next round tries again.
+                        if (confirmed.succeeded() && confirmed.result() > from && !isStopped) {
+                            onConfirmed(
+                                    partition, remote.generation(), Math.min(confirmed.result(), rule.unwantedEnd()));
+                        }
+                    }));
+        }
+    }
+
+    private static LocalDeletion rule(HostedPartition partition, RemoteLog remote, long nowMs) {
+        PartitionLog log = partition.log();
+        long highWatermark = partition.leader().highWatermark();
+        return new LocalDeletion(
+                remote,
+                highWatermark,
+                TieredSegments.expiredEnd(log, remote.endOffset(), highWatermark, nowMs),
+                partition.leader().isLeading(),
+                partition.leaderStartOffset(),
+                log.isDiskLow(nowMs));
+    }
+
+    @SuppressWarnings("ReferenceEquality") // a partition that was opened again may have another log
+    private void onConfirmed(HostedPartition partition, long generation, long goodEnd) {
+        RemoteLog remote = partition.remote();
+        PartitionLog log = partition.log();
+        if (partitions.hosted(partition.key()) != partition
+                || remote == null
+                || remote.generation() != generation
+                || !log.isOnline()) {
+            return;
+        }
+        long nowMs = SteadyClock.nowMs();
+        try {
+            LocalDeletion rule = rule(partition, remote, nowMs);
+            log.advanceLogStart(Math.min(goodEnd, rule.followedEnd()));
+            deleteSegments(partition, Math.max(log.logStartOffset(), Math.min(goodEnd, rule.unwantedEnd())), nowMs);
+        } catch (StorageException offline) {
+            LOG.error("{}: retention failed", log.topicPartition(), offline);
+        }
+    }
+
+    private void deleteSegments(HostedPartition partition, long end, long nowMs) {
+        PartitionLog log = partition.log();
+        int deleted = TieredSegments.deleteUploaded(log, end, partition.leader().highWatermark(), nowMs);
+        if (deleted > 0) {
+            partitions.onLogChanged(partition, nowMs);
+            LOG.info(
+                    "topic={} partition={}: retention deleted {} segments, the local log starts at {}",
+                    partition.topic().name(),
+                    partition.key().partition(),
+                    deleted,
+                    log.logStartOffset());
+        }
+    }
+
+    /**
+     * Marks a leader's log as corrupt if it starts after the uploaded records, and a follower has the records in
+     * between. That follower then leads, and this log is copied again. If no follower has them, another leader would
+     * not help.
+     */
+    private static void checkForGap(HostedPartition partition) {
+        RemoteLog remote = partition.remote();
+        long localStart = partition.log().logStartOffset();
+        if (remote == null || localStart <= remote.endOffset() || partition.isMirrored() || partition.isCorrupt()) {
+            return;
+        }
+        long lowest = partition.leader().lowWatermark(localStart);
+        if (lowest >= 0 && lowest < localStart) {
+            LOG.error(
+                    "{}: the local log lacks offsets {} to {}, which are not uploaded; another replica has to lead",
+                    partition.log().topicPartition(),
+                    remote.endOffset(),
+                    localStart - 1);
+            partition.foundCorrupt();
+        }
     }
 
     static DescribeSegments.Reply describe(DescribeSegments request, HostedPartitions partitions, long nowMs) {
@@ -88,6 +237,7 @@ final class TieredLogs {
         PartitionLog log = partition.log();
         long highWatermark = partition.leader().highWatermark();
         try {
+            checkForGap(partition);
             return new DescribeSegments.Reply(
                     Errors.NONE,
                     log.logStartOffset(),
@@ -102,9 +252,13 @@ final class TieredLogs {
 
     static ReadForUpload.Reply read(ReadForUpload request, HostedPartitions partitions, long nowMs) {
         HostedPartition partition = partitions.find(request.partition(), nowMs);
-        Errors error =
-                partition == null ? Errors.NOT_LEADER_OR_FOLLOWER : Lookups.check(partition, request.leaderEpoch());
-        if (partition == null || error != Errors.NONE) {
+        if (partition == null) {
+            return ReadForUpload.Reply.refused(Errors.NOT_LEADER_OR_FOLLOWER);
+        }
+        Errors error = request.leaderEpoch() == ReadForUpload.ANY_REPLICA
+                ? Errors.NONE
+                : Lookups.check(partition, request.leaderEpoch());
+        if (error != Errors.NONE) {
             return ReadForUpload.Reply.refused(error);
         }
         PartitionLog log = partition.log();
@@ -121,7 +275,7 @@ final class TieredLogs {
                 records = found;
                 List<AbortedTransaction> aborted = log.abortedTransactions(request.fromOffset(), records.endOffset());
                 if (aborted.size() <= MAX_ABORTED || maxBytes <= MIN_OBJECT_BYTES) {
-                    return new ReadForUpload.Reply(Errors.NONE, records, aborted);
+                    return new ReadForUpload.Reply(Errors.NONE, records, aborted, epochs(log, records));
                 }
                 records.release();
             }
@@ -129,5 +283,20 @@ final class TieredLogs {
             records.release();
             return ReadForUpload.Reply.refused(Errors.KAFKA_STORAGE_ERROR);
         }
+    }
+
+    private static NavigableMap<Long, Integer> epochs(PartitionLog log, LogRead.Records records) {
+        NavigableMap<Long, Integer> epochs = new TreeMap<>();
+        long offset = Math.max(records.baseOffset(), log.logStartOffset());
+        while (offset < records.endOffset()) {
+            int epoch = log.epochAt(offset);
+            long end = epoch < 0 ? offset : log.epochEnd(epoch).endOffset();
+            if (end <= offset) {
+                break; // the history does not reach back to this offset
+            }
+            epochs.put(offset, epoch);
+            offset = end;
+        }
+        return epochs;
     }
 }

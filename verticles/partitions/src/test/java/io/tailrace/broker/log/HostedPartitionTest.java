@@ -10,6 +10,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.metadata.RemoteSpan;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.AppendOrigin;
@@ -99,6 +100,28 @@ class HostedPartitionTest {
 
             assertThat(log.logStartOffset()).isEqualTo(startOffset);
             assertThat(log.logEndOffset()).isEqualTo(endOffset);
+        }
+    }
+
+    /** An earlier release may have recorded the epoch of a batch in which a bit had changed. */
+    @Test
+    void aLogThatHasReachedTheEpochOfTheUploadIsKept() {
+        TestController controller = new TestController();
+        controller.join(1, Uuid.randomUuid());
+        TopicImage topic = controller.createTopic("tiered", List.of(1), 1);
+        PartitionKey key = PartitionKey.of(topic, 0);
+        try (ShardLog shard = open()) {
+            PartitionLog log = shard.create(key.topicPartition(), key.topicId(), LogConfig.from(Map.of()), 0);
+            HostedPartition partition = new HostedPartition(key, log, topic, 1, 30_000, false, 0);
+            SimpleRecord record = new SimpleRecord(new byte[10]);
+            copy(log, MemoryRecords.withRecords(0, Compression.NONE, 0, record, record));
+            sync(shard);
+            RemoteSpan object = new RemoteSpan(0, 0, 1, 1, 0, new RemoteSpan.ObjectRef(0, 0, 1, 1));
+            partition.remote(new RemoteLog(1, 0, 1, 1, List.of(object)));
+
+            TieredLogs.continueRemoteLog(partition);
+
+            assertThat(log.logEndOffset()).isEqualTo(2);
         }
     }
 

@@ -7,11 +7,13 @@ import io.tailrace.broker.store.EncryptedUpload;
 import io.tailrace.broker.store.ObjectStore;
 import io.tailrace.broker.store.ObjectVerifier;
 import io.tailrace.broker.store.StoreKey;
+import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.RemoteSpan;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -195,6 +197,33 @@ final class ClusterFolder {
             return index(log, group).members(group);
         } catch (DamagedObjectException lost) {
             return new MergedSpanRecovery(this, log, group).findMembers().orElseThrow(() -> lost);
+        }
+    }
+
+    /**
+     * The place of an object in its remote log.
+     *
+     * @param span the object; or its group, if the members of that group cannot be found
+     * @param before the spans that lead up to it, of which its index may list the last ones
+     */
+    record Located(RemoteSpan span, List<RemoteSpan> before) {}
+
+    /** Finds the object that has an offset, which must lie within the remote log. */
+    Located locate(LogFolder logFolder, RemoteLog log, long offset) throws IOException {
+        List<RemoteSpan> before = new ArrayList<>();
+        for (List<RemoteSpan> spans = log.spans(); ; ) {
+            List<RemoteSpan> earlier =
+                    spans.stream().takeWhile(it -> it.endOffset() <= offset).toList();
+            before.addAll(earlier);
+            RemoteSpan span = spans.get(earlier.size());
+            if (!span.isGroup()) {
+                return new Located(span, before);
+            }
+            try {
+                spans = members(logFolder, span);
+            } catch (DamagedObjectException lost) {
+                return new Located(span, before);
+            }
         }
     }
 

@@ -10,6 +10,7 @@ import io.tailrace.cluster.bus.ReadForUpload;
 import io.tailrace.cluster.config.RemoteStorageConfig;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.RemoteChange;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.RemoteSpan;
@@ -21,7 +22,6 @@ import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -87,7 +87,7 @@ final class LedPartition {
     private long sweptStartOffset = -1;
     private boolean hasFailedUpload;
     private long lagBytes;
-    private long missingObjects;
+    private @Nullable String gap;
 
     LedPartition(PartitionKey key, int leaderEpoch, RemoteStorageConfig config, Services services) {
         this.key = key;
@@ -107,7 +107,7 @@ final class LedPartition {
 
     void update(RemoteStorageConfig changed, long highWatermark) {
         config = changed;
-        if (local != null && local.highWatermark() != highWatermark) {
+        if (local != null && (local.highWatermark() != highWatermark || gap != null)) {
             local = null;
         }
     }
@@ -115,7 +115,14 @@ final class LedPartition {
     TieringReport.Totals totals() {
         RemoteLog remote = remote();
         long lagMs = lagBytes == 0 ? 0 : SteadyClock.nowMs() - lastProgressMs;
-        return new TieringReport.Totals(remote == null ? 0 : remote.bytes(), lagBytes, lagMs, missingObjects);
+        long damaged = dependencies.status().health().damagedObjects(key);
+        return new TieringReport.Totals(remote == null ? 0 : remote.bytes(), lagBytes, lagMs, damaged);
+    }
+
+    /** Describes the records that this leader has lost before their upload. Returns null if there are none. */
+    @Nullable
+    String gap() {
+        return gap;
     }
 
     private @Nullable RemoteLog remote() {
@@ -222,9 +229,21 @@ final class LedPartition {
             return change(new RemoteChange.Trim(local.localStartOffset()));
         }
         TieringPlan plan = plan();
-        return plan != null && plan.startOffset() > plan.remote().startOffset()
-                ? change(new RemoteChange.Trim(plan.startOffset()))
-                : Future.succeededFuture();
+        if (plan == null) {
+            return Future.succeededFuture();
+        }
+        // A restore from a backup moves the local start on purpose, and the backup still has the records.
+        long start = plan.hasGap() && isRestoring() ? plan.local().localStartOffset() : plan.startOffset();
+        return start > plan.remote().startOffset() ? change(new RemoteChange.Trim(start)) : Future.succeededFuture();
+    }
+
+    private boolean isRestoring() {
+        return dependencies
+                .metadata()
+                .image()
+                .topic(key.topicId())
+                .filter(ImportState::follows)
+                .isPresent();
     }
 
     private Transfer nextTransfer() {
@@ -233,6 +252,11 @@ final class LedPartition {
             return Transfer.NONE;
         }
         setLag(plan.dueSegments());
+        gap = plan.hasGap()
+                ? key.topicPartition() + ": offsets " + plan.remote().endOffset() + " to "
+                        + (plan.local().localStartOffset() - 1)
+                        + " are neither in the remote store nor in the leader's log"
+                : null;
         if (plan.remote().startOffset() > sweptStartOffset) {
             sweepSoon();
         }
@@ -256,7 +280,9 @@ final class LedPartition {
     }
 
     private boolean isUploadDue(TieringPlan plan) {
-        return SteadyClock.nowMs() >= nextUploadMs && !plan.dueSegments().isEmpty();
+        return SteadyClock.nowMs() >= nextUploadMs
+                && !plan.hasGap()
+                && !plan.dueSegments().isEmpty();
     }
 
     /**
@@ -280,17 +306,11 @@ final class LedPartition {
                     dependencies.status().succeeded(TieringStatus.Operation.DELETE, key.topicPartition());
                     sweptStartOffset = remote.startOffset();
                     nextSweepMs = SteadyClock.nowMs() + services.settings().sweepIntervalMs();
-                    // Ignore the count if the log start has moved during the sweep: a newer leader may have deleted the
-                    // objects that seem to be missing.
-                    RemoteLog now = remote();
-                    missingObjects = now != null && now.startOffset() == remote.startOffset() ? missing : 0;
-                    if (missingObjects > 0) {
-                        LOG.error(
-                                "{}: {} objects are missing from the remote store, in {}",
-                                key.topicPartition(),
-                                missing,
-                                LogFolder.of(key, remote).name());
-                    }
+                    // ObjectChecker looks at each of them again, so an outdated image causes no lasting report.
+                    missing.forEach(span -> dependencies
+                            .status()
+                            .health()
+                            .suspect(key, remote.generation(), span, "objects are missing"));
                 })
                 .onFailure(cause -> {
                     nextSweepMs = SteadyClock.nowMs() + sweepDelayMs();
@@ -339,21 +359,15 @@ final class LedPartition {
     private Future<RemoteChange.Add> write(RemoteLog remote, ReadForUpload.Reply read) {
         long nonce = Uuid.randomUuid().getLeastSignificantBits();
         services.budget().charge(read.records().sizeBytes(), SteadyClock.nowMs());
-        return inStore(folder -> new ObjectWriter(
-                                folder, LogFolder.of(key, remote), remote, leaderEpoch, this::yieldToSyncs)
-                        .write(read.records(), read.aborted(), nonce, System.currentTimeMillis()))
+        LogFolder logFolder = LogFolder.of(key, remote);
+        return inStore(folder -> new ObjectWriter(folder, logFolder, dependencies::yieldToSyncs)
+                        .write(remote, read, leaderEpoch, nonce, System.currentTimeMillis()))
+                .onSuccess(add -> dependencies.status().health().verified(add.object(), SteadyClock.nowMs()))
                 .recover(cause -> cause instanceof StorageException it
                                 && it.kind() == StorageException.Kind.CORRUPT
                                 && isLeading()
                         ? ask(new FoundCorrupt(key)).transform(reported -> Future.failedFuture(cause))
                         : Future.failedFuture(cause));
-    }
-
-    private void yieldToSyncs(long readNanos) {
-        long pauseNanos = dependencies.priority().pauseNanos(readNanos);
-        if (pauseNanos > 0) {
-            LockSupport.parkNanos(pauseNanos);
-        }
     }
 
     /** Reports a failure, unless this node has lost the leadership, in which case failures are expected. */

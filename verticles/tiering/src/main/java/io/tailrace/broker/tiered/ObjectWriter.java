@@ -2,113 +2,110 @@
 package io.tailrace.broker.tiered;
 
 import io.tailrace.broker.store.ObjectStore;
+import io.tailrace.cluster.bus.ReadForUpload;
 import io.tailrace.cluster.metadata.RemoteChange;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.RemoteSpan;
-import io.tailrace.log.LogRead;
-import io.tailrace.log.LogSlice;
-import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.txn.AbortedTransaction;
-import io.tailrace.protocol.record.BatchChecks;
-import io.tailrace.protocol.record.BatchLayout;
-import io.tailrace.protocol.record.BatchVerdict;
-import io.tailrace.protocol.record.RecordBatchView;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.LongConsumer;
 
 /**
- * Uploads batches of a local segment as one remote object, and downloads the object again to verify it. It does
- * blocking I/O. Its thread must not be interrupted, because an interrupt closes the segment's file channel.
+ * Uploads batches of the local log as one remote object, and downloads the object again to verify it. It does blocking
+ * I/O. Its thread must not be interrupted, because an interrupt closes the segment's file channel.
  *
- * @param leaderEpoch the epoch in which this node leads the partition
+ * <p>The methods throw {@link io.tailrace.log.disk.StorageException} if the local log is corrupt or unreadable.
+ *
  * @param afterRead is called with the duration of each segment read, in nanoseconds; it pauses the upload if producers
  *     need the disk
  */
-record ObjectWriter(ClusterFolder folder, LogFolder logFolder, RemoteLog log, int leaderEpoch, LongConsumer afterRead) {
+record ObjectWriter(ClusterFolder folder, LogFolder logFolder, LongConsumer afterRead) {
     /**
      * The maximum size of a block, the unit in which objects are downloaded. A larger batch gets a block of its own.
      */
     static final int BLOCK_BYTES = 1 << 20;
 
     /**
-     * Uploads and verifies the object, and returns the metadata change that appends it to the remote log.
+     * Uploads and verifies a new object, and returns the metadata change that appends it to the remote log.
      *
-     * @throws StorageException if the local segment is corrupt or unreadable
+     * @param leaderEpoch the epoch in which this node leads the partition
      */
-    RemoteChange.Add write(LogRead.Records records, List<AbortedTransaction> aborted, long nonce, long nowMs)
+    RemoteChange.Add write(RemoteLog log, ReadForUpload.Reply read, int leaderEpoch, long nonce, long nowMs)
             throws IOException {
-        String name = logFolder.resolve(LogFolder.leaf(records.endOffset(), leaderEpoch, nonce, records.sizeBytes()));
-        LogSlice.OfFile slice = (LogSlice.OfFile) records.slices().getFirst();
-        List<ObjectIndex.Block> blocks = new ArrayList<>();
-        RecordBatchView batch = new RecordBatchView();
-        long endOffset = records.baseOffset();
-        int lastEpoch = -1;
+        BlockCopier copier = new BlockCopier(List.of(read), afterRead);
+        String name =
+                logFolder.resolve(LogFolder.leaf(read.records().endOffset(), leaderEpoch, nonce, copier.sizeBytes()));
         ObjectIndex index;
         RemoteSpan span;
         try (ObjectStore.Upload upload = folder.upload(name)) {
-            ByteBuffer buffer = ByteBuffer.allocate(Math.min(BLOCK_BYTES, slice.sizeBytes()));
-            for (int position = 0;
-                    position < slice.sizeBytes();
-                    position += blocks.getLast().bytes()) {
-                long startNanos = System.nanoTime();
-                ByteBuffer bytes = readBatches(slice, position, buffer);
-                afterRead.accept(System.nanoTime() - startNanos);
-                long maxTimestampMs = -1;
-                for (batch.over(bytes); batch.next(); endOffset = batch.nextOffset()) {
-                    if (BatchChecks.integrity(batch) != BatchVerdict.VALID || batch.baseOffset() < endOffset) {
-                        throw corrupt(position);
-                    }
-                    maxTimestampMs = Math.max(maxTimestampMs, batch.maxTimestamp());
-                    lastEpoch = batch.partitionLeaderEpoch();
-                }
-                int length = batch.nextPosition();
-                int crc = ObjectIndex.crc(bytes.array(), 0, length);
-                blocks.add(new ObjectIndex.Block(position, length, crc, endOffset, maxTimestampMs));
-                upload.write(bytes.array(), length);
-            }
-            if (endOffset != records.endOffset()) {
-                throw corrupt(slice.sizeBytes());
-            }
-            long newestMs =
-                    blocks.stream().mapToLong(ObjectIndex.Block::maxTimestampMs).reduce(-1, Math::max);
+            List<ObjectIndex.Block> blocks = copier.copyTo(upload);
+            long newestMs = newestMs(blocks);
             index = new ObjectIndex(
-                    log.endOffset(), newestMs < 0 ? nowMs : newestMs, blocks, aborted, log.nextSiblings());
+                    log.endOffset(), newestMs < 0 ? nowMs : newestMs, blocks, read.aborted(), log.nextSiblings());
             byte[] encoded = index.encode();
             upload.write(encoded, encoded.length);
             upload.finish();
-            span = index.span(new RemoteSpan.ObjectRef(leaderEpoch, nonce, slice.sizeBytes(), encoded.length), 0);
+            span = index.span(new RemoteSpan.ObjectRef(leaderEpoch, nonce, copier.sizeBytes(), encoded.length), 0);
         }
         folder.verify(name, index, span.object());
-        return new RemoteChange.Add(log.generation(), span, log.nextSiblings(), lastEpoch);
+        return new RemoteChange.Add(log.generation(), span, log.nextSiblings(), copier.lastEpoch());
     }
 
     /**
-     * Reads from {@code position} on, and returns a buffer that contains at least one whole batch. That is
-     * {@code buffer}, unless the first batch is too large for it.
+     * Writes a missing or damaged object again. It keeps its name, because the indexes of later objects may list it.
+     * It must also get the same bytes, because the key and the nonces of its encryption depend only on the name.
+     *
+     * @param reads the adjacent parts of the local log that make up the object
+     * @throws IOException also if the same bytes cannot be rebuilt
      */
-    private ByteBuffer readBatches(LogSlice.OfFile slice, int position, ByteBuffer buffer) {
-        int left = slice.sizeBytes() - position;
-        read(slice, position, buffer.clear().limit(Math.min(buffer.capacity(), left)));
-        int firstBytes = left < BatchLayout.HEADER_BYTES
-                ? 0
-                : new RecordBatchView().at(buffer, 0).sizeInBytes();
-        if (firstBytes < BatchLayout.HEADER_BYTES || firstBytes > left) {
-            throw corrupt(position);
+    void rewrite(ClusterFolder.Located object, List<ReadForUpload.Reply> reads) throws IOException {
+        RemoteSpan span = object.span();
+        BlockCopier copier = new BlockCopier(reads, afterRead);
+        if (copier.sizeBytes() != span.object().recordBytes()) {
+            throw new IOException("the local records have another size");
         }
-        return firstBytes <= buffer.limit() ? buffer : read(slice, position, ByteBuffer.allocate(firstBytes));
+        List<AbortedTransaction> aborted = reads.stream()
+                .flatMap(read -> read.aborted().stream())
+                .distinct()
+                .sorted(Comparator.comparingLong(AbortedTransaction::firstOffset))
+                .toList();
+        String name = logFolder.resolve(LogFolder.leaf(span));
+        ObjectIndex index;
+        try (ObjectStore.Upload upload = folder.upload(name)) {
+            index = rebuildIndex(object, copier.copyTo(upload), aborted);
+            byte[] encoded = index.encode();
+            upload.write(encoded, encoded.length);
+            upload.finish();
+        }
+        folder.verify(name, index, span.object());
     }
 
-    private static ByteBuffer read(LogSlice.OfFile slice, int position, ByteBuffer target) {
-        new LogSlice.OfFile(slice.file(), slice.position() + position, target.remaining()).copyTo(target);
-        return target.flip();
+    /** The size of the original index tells how many groups end with the object, and so which spans it listed. */
+    private static ObjectIndex rebuildIndex(
+            ClusterFolder.Located object, List<ObjectIndex.Block> blocks, List<AbortedTransaction> aborted)
+            throws IOException {
+        RemoteSpan span = object.span();
+        List<RemoteSpan> before = object.before();
+        long newestMs = newestMs(blocks);
+        // An object without timestamps has the time of its upload. Its group does not keep that time exactly.
+        int maxSiblings = newestMs < 0 ? 0 : before.size();
+        for (int count = 0; count <= maxSiblings; count += RemoteSpan.FAN_OUT - 1) {
+            ObjectIndex index = new ObjectIndex(
+                    span.startOffset(),
+                    newestMs < 0 ? span.maxTimestampMs() : newestMs,
+                    blocks,
+                    aborted,
+                    before.subList(before.size() - count, before.size()));
+            if (index.encode().length == span.object().indexBytes()) {
+                return index;
+            }
+        }
+        throw new IOException("its index cannot be rebuilt");
     }
 
-    private StorageException corrupt(int position) {
-        return new StorageException(
-                StorageException.Kind.CORRUPT,
-                "the local log is corrupt about " + position + " bytes after offset " + log.endOffset());
+    private static long newestMs(List<ObjectIndex.Block> blocks) {
+        return blocks.stream().mapToLong(ObjectIndex.Block::maxTimestampMs).reduce(-1, Math::max);
     }
 }

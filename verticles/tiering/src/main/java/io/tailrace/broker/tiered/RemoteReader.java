@@ -4,9 +4,8 @@ package io.tailrace.broker.tiered;
 import io.tailrace.broker.log.RemoteBatches;
 import io.tailrace.broker.log.RemoteStore;
 import io.tailrace.broker.store.DamagedObjectException;
-import io.tailrace.broker.store.ObjectStore;
+import io.tailrace.broker.time.Metronome;
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.RemoteSpan;
 import io.tailrace.log.TimestampedOffset;
@@ -30,6 +29,7 @@ import java.util.function.Supplier;
  */
 public final class RemoteReader extends VerticleBase implements RemoteStore {
     private static final int THREADS = 8;
+    private static final long TICK_MS = 2_000;
 
     /** The read-ahead doubles with each block that is read in sequence, up to this number of blocks. */
     private static final int MAX_READ_AHEAD_BLOCKS = 32;
@@ -53,8 +53,7 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
     }
 
     private final TieringSettings settings;
-    private final Supplier<ObjectStore> stores;
-    private final MetadataView metadata;
+    private final TieringDependencies dependencies;
     private final Disk disk;
     private final TieringStatus status;
     private final DownloadCache<ObjectIndex> indexes = new DownloadCache<>(INDEX_CACHE_BYTES, evicted -> {});
@@ -68,33 +67,46 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
     private final LinkedHashMap<String, Integer> sequences = new LinkedHashMap<>();
 
     private StoreThreads threads;
+    private StoreThreads checkThreads;
+    private ObjectChecker checker;
+    private long tickId;
     private long nextFile;
 
     @SuppressWarnings("NullAway.Init") // start() initializes the remaining fields
-    public RemoteReader(
-            TieringSettings settings,
-            Supplier<ObjectStore> stores,
-            MetadataView metadata,
-            Disk disk,
-            TieringStatus status) {
+    public RemoteReader(TieringSettings settings, TieringDependencies dependencies, Disk disk) {
         this.settings = settings;
-        this.stores = stores;
-        this.metadata = metadata;
+        this.dependencies = dependencies;
         this.disk = disk;
-        this.status = status;
+        this.status = dependencies.status();
         this.blocks = new DownloadCache<>(
                 settings.cacheBytes(), evicted -> evicted.file().release());
     }
 
     @Override
     public Future<?> start() {
-        threads = new StoreThreads(vertx, "tailrace-remote-download", THREADS, stores.get(), settings.secret());
+        threads = newThreads("tailrace-remote-download", THREADS);
+        checkThreads = newThreads("tailrace-remote-check", ObjectChecker.THREADS);
+        checker = new ObjectChecker(settings, dependencies, checkThreads);
+        tickId = Metronome.setPeriodic(vertx, TICK_MS, checker::tick);
         return Future.succeededFuture();
+    }
+
+    private StoreThreads newThreads(String name, int count) {
+        return new StoreThreads(vertx, name, count, dependencies.stores().get(), settings.secret());
     }
 
     @Override
     public Future<?> stop() {
-        return threads.close().andThen(closed -> blocks.evictTo(0));
+        vertx.cancelTimer(tickId);
+        return Future.join(threads.close(), checkThreads.close()).andThen(closed -> blocks.evictTo(0));
+    }
+
+    @Override
+    public Future<Long> confirm(PartitionKey partition, long fromOffset, long toExclusive, boolean isFull) {
+        Promise<Long> result = Promise.promise();
+        context.runOnContext(begun ->
+                checker.confirm(partition, fromOffset, toExclusive, isFull).onComplete(result));
+        return result.future();
     }
 
     @Override
@@ -244,7 +256,7 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
     }
 
     private <T> Future<T> inStore(StoreThreads.Task<T> task) {
-        return threads.run(metadata.image().remote().storeId().orElseThrow(), folder -> {
+        return threads.run(dependencies.metadata().image().remote().storeId().orElseThrow(), folder -> {
             try {
                 return task.run(folder);
             } catch (DamagedObjectException damaged) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiered;
 
+import io.tailrace.broker.store.DamagedObjectException;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.RemoteLog;
@@ -84,19 +85,19 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
      * Deletes a partition's expired objects, and its orphans: objects that were uploaded but never registered in the
      * metadata.
      *
-     * <p>The index of a merged span is read only if the names in the span's range suggest an orphan, or if the span has
-     * partly expired. So a typical sweep lists the folder once and downloads nothing.
+     * <p>The index of a merged span is read only if the names in the span's range suggest an orphan or a loss, or if the
+     * span has partly expired. So a typical sweep lists the folder once and downloads nothing.
      *
-     * @return the number of objects that the metadata references but the store does not have
+     * @return the spans that lack objects in the store; at most {@link #MAX_NAMES}
      */
-    long log(PartitionKey partition) throws IOException {
+    List<RemoteSpan> log(PartitionKey partition) throws IOException {
         RemoteLog log = image.remote().log(partition.topicId(), partition.partition());
         if (log == null) {
-            return 0;
+            return List.of();
         }
         LogFolder logFolder = LogFolder.of(partition, log);
         int leaderEpoch = partition.in(image).orElseThrow().leaderEpoch();
-        long missing = 0;
+        List<RemoteSpan> missing = new ArrayList<>();
         List<RemoteSpan> spans = log.spans();
         do {
             NavigableMap<Long, RemoteSpan> byEnd = new TreeMap<>();
@@ -126,10 +127,18 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
             for (RemoteSpan span : spans) {
                 Tally tally = tallies.computeIfAbsent(span, none -> new Tally());
                 boolean isPartlyDeleted = span.isGroup() && span.startOffset() < log.startOffset();
-                if (span.isGroup() && (isPartlyDeleted || tally.suggestsOrphan(span))) {
-                    doubtful.addAll(folder.members(logFolder, span));
-                } else {
-                    missing += span.objectCount() - tally.count;
+                boolean isIncomplete = tally.count < span.objectCount();
+                boolean isLost = !span.isGroup() || tally.count == 0;
+                if (!isLost && (isPartlyDeleted || isIncomplete || tally.suggestsOrphan(span))) {
+                    try {
+                        doubtful.addAll(folder.members(logFolder, span));
+                    } catch (DamagedObjectException unlisted) {
+                        isLost = true;
+                        isIncomplete = true;
+                    }
+                }
+                if (isLost && isIncomplete && missing.size() < MAX_NAMES) {
+                    missing.add(span);
                 }
             }
             doubtful.removeIf(span -> span.endOffset() <= log.startOffset());

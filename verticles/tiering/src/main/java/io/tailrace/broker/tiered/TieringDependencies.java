@@ -13,6 +13,7 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.Outcome;
 import io.vertx.core.Future;
 import java.io.IOException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -47,5 +48,13 @@ public record TieringDependencies(
                     : Future.failedFuture(
                             new IOException("the controller returned " + outcome.error() + ": " + outcome.message()));
         });
+    }
+
+    /** Pauses a thread that has read a segment for this long, if producers need the disk. */
+    void yieldToSyncs(long readNanos) {
+        long pauseNanos = priority.pauseNanos(readNanos);
+        if (pauseNanos > 0) {
+            LockSupport.parkNanos(pauseNanos);
+        }
     }
 }

@@ -21,11 +21,6 @@ record TieringPlan(RemoteLog remote, DescribeSegments.Reply local, RemoteStorage
      * Returns the log start offset that results from applying retention to the remote and the local records together.
      */
     long startOffset() {
-        if (local.localStartOffset() > remote.endOffset()) {
-            // Local records were deleted before they were uploaded, so the older records in the remote store are
-            // obsolete too.
-            return local.localStartOffset();
-        }
         List<RetainedSegment> all = new ArrayList<>();
         remote.spans()
                 .forEach(it -> all.add(
@@ -33,6 +28,11 @@ record TieringPlan(RemoteLog remote, DescribeSegments.Reply local, RemoteStorage
         all.addAll(local.segments());
         int count = expired(all, config.total());
         return count == 0 ? remote.startOffset() : all.get(count - 1).endOffset();
+    }
+
+    /** Returns true if records are missing between the remote log and the local one. No upload can then continue. */
+    boolean hasGap() {
+        return local.localStartOffset() > remote.endOffset();
     }
 
     /**

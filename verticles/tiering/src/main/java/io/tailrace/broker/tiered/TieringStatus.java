@@ -28,6 +28,9 @@ public final class TieringStatus {
 
     private static final int MAX_FAILURES = 1_000;
 
+    /** The maximum number of offset ranges of each kind that the status lists. */
+    static final int MAX_LISTED = 100;
+
     /** The kinds of access to the remote store. Failures are counted and reported separately for each. */
     public enum Operation {
         CHECK("cannot use the remote store"),
@@ -56,6 +59,12 @@ public final class TieringStatus {
     private final Map<Operation, SequencedMap<Object, Failure>> failures = new EnumMap<>(Operation.class);
 
     private volatile Map<String, Totals> topics = Map.of();
+    private volatile List<String> gaps = List.of();
+    private final ObjectHealth health = new ObjectHealth();
+
+    ObjectHealth health() {
+        return health;
+    }
 
     /** Returns the remote bytes, upload lag and missing objects of all partitions that this node leads. */
     public Totals totals() {
@@ -94,15 +103,27 @@ public final class TieringStatus {
                         + (withCauses ? ": " + last.getKey() + ": " + last.getValue().cause : ""));
             }
         });
-        long missing = totals().missingObjects();
-        if (missing > 0) {
-            problems.add("objects are missing from the remote store: " + missing);
+        List<ObjectHealth.Damage> damages = health.damages();
+        if (!damages.isEmpty()) {
+            problems.add("objects are missing from the remote store, or damaged: "
+                    + damages.stream().mapToLong(ObjectHealth.Damage::objects).sum());
+        }
+        if (withCauses) {
+            damages.stream()
+                    .limit(MAX_LISTED)
+                    .map(ObjectHealth.Damage::describe)
+                    .forEach(problems::add);
+            problems.addAll(gaps);
+        } else if (!gaps.isEmpty()) {
+            problems.add("records were lost before their upload to the remote store");
         }
         return problems;
     }
 
-    void update(Map<String, Totals> byTopic) {
+    void update(Map<String, Totals> byTopic, List<String> currentGaps) {
         topics = byTopic;
+        currentGaps.stream().filter(gap -> !gaps.contains(gap)).forEach(LOG::error);
+        gaps = currentGaps;
     }
 
     synchronized void succeeded(Operation operation, Object subject) {

@@ -128,7 +128,15 @@ public final class TieringVerticle extends VerticleBase {
         led.values().forEach(preparations::add);
         Map<String, TieringReport.Totals> byTopic = new TreeMap<>();
         led.forEach((key, partition) -> byTopic.merge(key.topic(), partition.totals(), TieringReport.Totals::plus));
-        dependencies.status().update(byTopic);
+        dependencies
+                .status()
+                .update(
+                        byTopic,
+                        led.values().stream()
+                                .map(LedPartition::gap)
+                                .filter(Objects::nonNull)
+                                .limit(TieringStatus.MAX_LISTED)
+                                .toList());
     }
 
     private Future<?> prepare(LedPartition partition) {

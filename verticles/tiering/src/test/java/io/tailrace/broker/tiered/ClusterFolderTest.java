@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tailrace.broker.store.DamagedObjectException;
 import io.tailrace.broker.store.DirectoryStore;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.bus.ReadForUpload;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ImageBuilder;
 import io.tailrace.cluster.metadata.MetadataRecord;
@@ -32,9 +33,12 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterEach;
@@ -150,6 +154,62 @@ class ClusterFolderTest {
         assertThatThrownBy(() -> folder.members(logFolder, group)).hasMessageContaining("is missing");
     }
 
+    /** Other bytes under the same name would reuse the nonces of the encryption. */
+    @Test
+    void aLostObjectIsWrittenAgainWithTheSameBytes() throws IOException {
+        for (int i = 0; i < 1 + 256 + 17; i++) {
+            RemoteChange.Add add = upload(LEADER_EPOCH, i);
+            log = log.append(add.object(), add.lastEpoch());
+        }
+        for (int number : List.of(0, 1, 16, 32, 255, 256, 272, 273)) {
+            long offset = 2L * number;
+            Path file = path(folder.locate(logFolder, log, offset).span());
+            byte[] original = Files.readAllBytes(file);
+            Files.delete(file);
+
+            ByteBuffer batch = batch(offset, "private".getBytes(StandardCharsets.UTF_8));
+            rewrite(offset, List.of(segment(batch, offset, offset + 2)));
+
+            assertThat(file).as("object %d", number).hasBinaryContent(original);
+        }
+    }
+
+    @Test
+    void aReplicaWithOtherSegmentsWritesTheSameObject() throws IOException {
+        List<ByteBuffer> batches = List.of(
+                batch(0, new byte[200_000]),
+                batch(2, new byte[200_000]),
+                batch(4, new byte[1_200_000]),
+                batch(6, new byte[10]));
+        ByteBuffer all = ByteBuffer.allocate(4_000_000);
+        batches.forEach(batch -> all.put(batch.duplicate()));
+        ReadForUpload.Reply whole = segment(all.flip(), 0, 8);
+        RemoteSpan span = new ObjectWriter(folder, logFolder, nanos -> {})
+                .write(log, whole, LEADER_EPOCH, 1, 0)
+                .object();
+        whole.records().release();
+        log = log.append(span, 4);
+        byte[] original = Files.readAllBytes(path(span));
+        Files.write(path(span), new byte[1]);
+
+        rewrite(
+                0,
+                IntStream.range(0, 4)
+                        .mapToObj(i -> segment(batches.get(i), 2L * i, 2L * i + 2))
+                        .toList());
+
+        assertThat(folder.index(logFolder, span).blocks()).hasSize(3);
+        assertThat(Arrays.equals(Files.readAllBytes(path(span)), original)).isTrue();
+    }
+
+    private void rewrite(long offset, List<ReadForUpload.Reply> reads) throws IOException {
+        try {
+            new ObjectWriter(folder, logFolder, nanos -> {}).rewrite(folder.locate(logFolder, log, offset), reads);
+        } finally {
+            reads.forEach(read -> read.records().release());
+        }
+    }
+
     private byte[] read(RemoteSpan span) throws IOException {
         return folder.read(
                 logFolder.resolve(LogFolder.leaf(span)),
@@ -158,7 +218,7 @@ class ClusterFolderTest {
 
     @Test
     void uploadsNoCorruptBatch() throws IOException {
-        for (int position : List.of(7, 8, 11, 16, 30, batch().remaining() - 1)) {
+        for (int position : List.of(7, 8, 11, 15, 16, 30, batch().remaining() - 1)) {
             ByteBuffer corrupt = batch();
             corrupt.put(position, (byte) (corrupt.get(position) ^ 0x40));
             assertThatThrownBy(() -> upload(corrupt, LEADER_EPOCH, 1))
@@ -187,14 +247,15 @@ class ClusterFolderTest {
                 .toString());
         log = log.trim(11);
 
-        assertThat(new Sweep(folder, image(true)).log(KEY)).isZero();
+        assertThat(new Sweep(folder, image(true)).log(KEY)).isEmpty();
         assertThat(files()).isEqualTo(listed.subList(5, listed.size()));
 
         Files.delete(logDirectory().resolve(listed.get(21)));
         Files.delete(logDirectory().resolve(listed.get(39)));
         assertThat(new Sweep(folder, image(true)).log(KEY))
                 .as("missing objects")
-                .isEqualTo(2);
+                .map(LogFolder::leaf)
+                .containsExactlyInAnyOrder(listed.get(21), listed.get(39));
     }
 
     @ParameterizedTest
@@ -214,7 +275,7 @@ class ClusterFolderTest {
         assertThat(log.spans().getLast().isGroup()).isTrue();
         assertThat(new Sweep(folder, image(true)).log(KEY))
                 .as("missing objects")
-                .isOne();
+                .hasSize(1);
         assertThat(files()).isEqualTo(listed);
     }
 
@@ -244,13 +305,12 @@ class ClusterFolderTest {
     }
 
     private ByteBuffer batch() {
-        byte[] value = "private".getBytes(StandardCharsets.UTF_8);
+        return batch(log.endOffset(), "private".getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static ByteBuffer batch(long baseOffset, byte[] value) {
         return MemoryRecords.withRecords(
-                        log.endOffset(),
-                        Compression.NONE,
-                        4,
-                        new SimpleRecord(100, value),
-                        new SimpleRecord(101, value))
+                        baseOffset, Compression.NONE, 4, new SimpleRecord(100, value), new SimpleRecord(101, value))
                 .buffer();
     }
 
@@ -259,17 +319,20 @@ class ClusterFolderTest {
     }
 
     private RemoteChange.Add upload(ByteBuffer batch, int leaderEpoch, long nonce) throws IOException {
-        int bytes = batch.remaining();
-        SharedFile segment = new SharedFile(new RealDisk().open(dir.resolve("segment"), Disk.OpenMode.TRUNCATE));
+        ReadForUpload.Reply read = segment(batch, log.endOffset(), log.endOffset() + 2);
         try {
-            segment.file().write(batch, 0);
-            LogRead.Records records = new LogRead.Records(
-                    List.of(new LogSlice.OfFile(segment, 0, bytes)), bytes, log.endOffset(), log.endOffset() + 2);
-            return new ObjectWriter(folder, logFolder, log, leaderEpoch, nanos -> pauses++)
-                    .write(records, aborted, nonce, 0);
+            return new ObjectWriter(folder, logFolder, nanos -> pauses++).write(log, read, leaderEpoch, nonce, 0);
         } finally {
-            segment.release();
+            read.records().release();
         }
+    }
+
+    private ReadForUpload.Reply segment(ByteBuffer batches, long from, long to) {
+        int bytes = batches.remaining();
+        SharedFile file = new SharedFile(new RealDisk().open(dir.resolve("segment" + from), Disk.OpenMode.TRUNCATE));
+        file.file().write(batches, 0);
+        LogRead.Records records = new LogRead.Records(List.of(new LogSlice.OfFile(file, 0, bytes)), bytes, from, to);
+        return new ReadForUpload.Reply(Errors.NONE, records, aborted, new TreeMap<>(Map.of(from, 4)));
     }
 
     private Path logDirectory() {

@@ -50,11 +50,12 @@ class TieringPlanTest {
     }
 
     @Test
-    void aGapBeforeTheLocalLogEndsTheRemoteRecords() {
+    void aGapBeforeTheLocalLogDeletesNothing() {
         localStart = 25;
-        assertThat(plan().startOffset()).isZero();
+        assertThat(plan().hasGap()).isFalse();
         localStart = 26;
-        assertThat(plan().startOffset()).isEqualTo(26);
+        assertThat(plan().hasGap()).isTrue();
+        assertThat(plan().startOffset()).isZero();
     }
 
     @Test

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.cluster.metadata.RemoteLog;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The remote log has the offsets from 10 to 50. */
+class LocalDeletionTest {
+    private static final RemoteLog REMOTE = new RemoteLog(1, 10, 50, 0, List.of());
+
+    @Test
+    void onlyCommittedRecordsBelowTheRecordedStartGoWithoutACheck() {
+        assertThat(LocalDeletion.orderedEnd(REMOTE, 90)).isEqualTo(10);
+        assertThat(LocalDeletion.orderedEnd(REMOTE, 5)).isEqualTo(5);
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "a leader applies its retention,              90, 30, true,  40, false, 30, true",
+        "nothing goes before its upload,              90, 70, true,  0,  true,  50, true",
+        "a follower waits for the leader,             90, 30, false, 20, false, 20, false",
+        "a follower ignores what its leader has lost, 90, 0,  false, 80, false, 50, false",
+        "a follower keeps uncommitted records,        25, 0,  false, 40, false, 25, false",
+        "a follower without space goes first,         90, 30, false, 20, true,  30, true"
+    })
+    void decides(
+            String name,
+            long highWatermark,
+            long expiredEnd,
+            boolean isLeading,
+            long leaderStart,
+            boolean isDiskLow,
+            long unwantedEnd,
+            boolean needsFullCheck) {
+        LocalDeletion rule = new LocalDeletion(REMOTE, highWatermark, expiredEnd, isLeading, leaderStart, isDiskLow);
+
+        assertThat(rule.unwantedEnd()).as(name).isEqualTo(unwantedEnd);
+        assertThat(rule.needsFullCheck()).isEqualTo(needsFullCheck);
+    }
+}

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.tiered;
+
+import io.tailrace.broker.store.DamagedObjectException;
+import io.tailrace.broker.store.Deadlines;
+import io.tailrace.broker.tiered.ClusterFolder.Located;
+import io.tailrace.broker.tiered.ObjectHealth.Damage;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.bus.ReadForUpload;
+import io.tailrace.cluster.metadata.RemoteImage;
+import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.metadata.RemoteSpan;
+import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.Future;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks remote objects, and writes a missing or damaged one again if this node still has its records. It runs on
+ * leaders and followers. Use it from one Vert.x context.
+ */
+final class ObjectChecker {
+    /** As many as there are uploads, so that checks keep up with them. */
+    static final int THREADS = 4;
+
+    private static final Logger LOG = LoggerFactory.getLogger(ObjectChecker.class);
+    private static final int MAX_OBJECTS_PER_CALL = 64;
+
+    /** The result of reading an object. {@code damage} is null if the object is good. */
+    private record Finding(Located object, @Nullable String damage) {}
+
+    private final TieringSettings settings;
+    private final TieringDependencies dependencies;
+    private final StoreThreads threads;
+    private final ObjectHealth health;
+
+    /** The partitions that have a check in flight. One at a time keeps two repairs of an object apart. */
+    private final Set<PartitionKey> busy = new HashSet<>();
+
+    private boolean isRechecking;
+
+    ObjectChecker(TieringSettings settings, TieringDependencies dependencies, StoreThreads threads) {
+        this.settings = settings;
+        this.dependencies = dependencies;
+        this.threads = threads;
+        this.health = dependencies.status().health();
+    }
+
+    /** Implements {@link io.tailrace.broker.log.RemoteStore#confirm}. The result always succeeds. */
+    Future<Long> confirm(PartitionKey key, long from, long toExclusive, boolean isFull) {
+        return confirm(key, from, toExclusive, isFull, MAX_OBJECTS_PER_CALL);
+    }
+
+    private Future<Long> confirm(PartitionKey key, long from, long toExclusive, boolean isFull, int objectsLeft) {
+        return from >= toExclusive || objectsLeft == 0
+                ? Future.succeededFuture(from)
+                : check(key, from, isFull)
+                        .compose(next -> next > from
+                                ? confirm(key, next, toExclusive, isFull, objectsLeft - 1)
+                                : Future.succeededFuture(from));
+    }
+
+    /** Forgets the damage of deleted records, and checks the other damaged ranges when they are due. */
+    void tick() {
+        RemoteImage image = dependencies.metadata().image().remote();
+        List<Damage> due = new ArrayList<>();
+        for (Damage damage : health.damages()) {
+            if (damage.isObsolete(image)) {
+                health.remove(damage);
+            } else if (damage.nextCheckMs() <= SteadyClock.nowMs() && due.size() < MAX_OBJECTS_PER_CALL) {
+                due.add(damage);
+            }
+        }
+        if (!isRechecking) {
+            isRechecking = true;
+            Future<?> all = Future.succeededFuture();
+            for (Damage damage : due) {
+                all = all.compose(previous -> recheck(damage));
+            }
+            all.onComplete(done -> isRechecking = false);
+        }
+    }
+
+    private Future<Long> recheck(Damage damage) {
+        RemoteLog log = remote(damage.partition());
+        return check(damage.partition(), Math.max(damage.startOffset(), log == null ? 0 : log.startOffset()), true);
+    }
+
+    private @Nullable RemoteLog remote(PartitionKey key) {
+        return dependencies.metadata().image().remote().log(key.topicId(), key.partition());
+    }
+
+    /** Checks the object that has an offset. Returns its end offset if it is good now, and otherwise that offset. */
+    Future<Long> check(PartitionKey key, long offset, boolean isFull) {
+        RemoteLog log = remote(key);
+        if (log == null
+                || offset < log.startOffset()
+                || offset >= log.endOffset()
+                || health.find(key, log.generation(), offset, offset + 1)
+                        .filter(known -> known.nextCheckMs() > SteadyClock.nowMs())
+                        .isPresent()
+                || !busy.add(key)) {
+            return Future.succeededFuture(offset);
+        }
+        return inStore(folder -> inspect(folder, key, log, offset, isFull))
+                .compose(found -> found.damage() == null
+                        ? Future.succeededFuture(found)
+                        : repair(key, log, found.object(), found.damage()))
+                .map(found -> record(key, log, found) ? found.object().span().endOffset() : offset)
+                .onSuccess(next -> dependencies.status().succeeded(TieringStatus.Operation.CHECK, key.topicPartition()))
+                .onFailure(cause ->
+                        dependencies.status().failed(TieringStatus.Operation.CHECK, key.topicPartition(), cause))
+                .otherwise(offset)
+                .andThen(done -> busy.remove(key));
+    }
+
+    private Finding inspect(ClusterFolder folder, PartitionKey key, RemoteLog log, long offset, boolean isFull)
+            throws IOException {
+        Finding first = read(folder, key, log, offset, isFull);
+        if (first.damage() == null) {
+            return first;
+        }
+        // The object only seems damaged if the store is not mounted, the secret is wrong, or a response was changed on
+        // its way.
+        folder.check();
+        return read(folder, key, log, offset, isFull);
+    }
+
+    private Finding read(ClusterFolder folder, PartitionKey key, RemoteLog log, long offset, boolean isFull)
+            throws IOException {
+        LogFolder logFolder = LogFolder.of(key, log);
+        Located object = folder.locate(logFolder, log, offset);
+        RemoteSpan span = object.span();
+        if (span.isGroup()) {
+            return new Finding(object, "several objects in " + logFolder.name() + " are missing or damaged");
+        }
+        try {
+            ObjectIndex index = folder.index(logFolder, span);
+            long nowMs = SteadyClock.nowMs();
+            if (health.find(key, log.generation(), span.startOffset(), span.endOffset())
+                            .isPresent()
+                    || (isFull && !health.wasVerifiedSince(span, nowMs - settings.sweepIntervalMs()))) {
+                folder.verify(logFolder.resolve(LogFolder.leaf(span)), index, span.object());
+                health.verified(span, nowMs);
+            }
+            return new Finding(object, null);
+        } catch (DamagedObjectException damaged) {
+            return new Finding(object, Deadlines.reason(damaged));
+        }
+    }
+
+    /** Returns a finding without damage if the object has been written again. */
+    private Future<Finding> repair(PartitionKey key, RemoteLog log, Located object, String damage) {
+        RemoteSpan span = object.span();
+        if (span.isGroup()) {
+            return Future.succeededFuture(new Finding(object, damage));
+        }
+        List<ReadForUpload.Reply> reads = new ArrayList<>();
+        return readLocal(key, span.startOffset(), span, reads)
+                .compose(isComplete -> !isComplete
+                        ? Future.succeededFuture(new Finding(object, damage))
+                        : inStore(folder -> {
+                            new ObjectWriter(folder, LogFolder.of(key, log), dependencies::yieldToSyncs)
+                                    .rewrite(object, reads);
+                            LOG.warn("{}: {}; it has been uploaded again", key.topicPartition(), damage);
+                            dependencies.status().uploaded(span.bytes());
+                            return new Finding(object, null);
+                        }))
+                .otherwise(cause ->
+                        new Finding(object, damage + ", and cannot be uploaded again: " + Deadlines.reason(cause)))
+                .andThen(done -> reads.forEach(read -> read.records().release()));
+    }
+
+    /** Collects the local batches of an object, which may lie in several segments. Returns false if some are gone. */
+    private Future<Boolean> readLocal(PartitionKey key, long from, RemoteSpan span, List<ReadForUpload.Reply> reads) {
+        if (from >= span.endOffset()) {
+            return Future.succeededFuture(true);
+        }
+        ReadForUpload request = new ReadForUpload(
+                key,
+                ReadForUpload.ANY_REPLICA,
+                from,
+                span.endOffset(),
+                span.object().recordBytes());
+        return dependencies.bus().ask(dependencies.bus().shardOf(key), request).compose(read -> {
+            reads.add(read);
+            return read.records().isEmpty()
+                    ? Future.succeededFuture(false)
+                    : readLocal(key, read.records().endOffset(), span, reads);
+        });
+    }
+
+    /** Updates the known damage, and returns true if the object is good. */
+    private boolean record(PartitionKey key, RemoteLog log, Finding found) {
+        RemoteSpan span = found.object().span();
+        if (found.damage() == null) {
+            health.clear(key, log.generation(), span.startOffset(), span.endOffset());
+            return true;
+        }
+        long nextCheckMs = SteadyClock.nowMs() + Math.min(settings.retentionCheckMs(), settings.sweepIntervalMs());
+        Damage damage = Damage.of(key, log.generation(), span, found.damage(), nextCheckMs);
+        if (!damage.isObsolete(dependencies.metadata().image().remote())) {
+            boolean isNew = health.find(key, log.generation(), span.startOffset(), span.endOffset())
+                    .filter(known -> known.nextCheckMs() != Long.MIN_VALUE)
+                    .isEmpty();
+            if (isNew) {
+                LOG.error(damage.describe());
+            }
+            health.damaged(damage);
+        }
+        return false;
+    }
+
+    private <T> Future<T> inStore(StoreThreads.Task<T> task) {
+        return threads.run(dependencies.metadata().image().remote().storeId().orElseThrow(), task);
+    }
+}
