@@ -2,9 +2,12 @@
 package io.tailrace.log;
 
 import io.tailrace.log.LogConfig.RetentionConfig;
+import io.tailrace.log.disk.Disk;
 import io.tailrace.log.retention.RetainedSegment;
 import io.tailrace.log.retention.RetentionPolicy;
+import io.tailrace.log.segment.SegmentFiles;
 import io.tailrace.log.segment.SegmentRange;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -67,7 +70,9 @@ public final class TieredSegments {
         long retried = isDiskLow ? end : log.producers().firstRetriableOffset(timestampMs - RETRY_WINDOW_MS);
         return state.guarded(() -> {
             long start = state.logStartOffset();
-            List<RetainedSegment> segments = RetentionPass.describe(state, nowMs);
+            List<RetainedSegment> segments = RetentionPass.describe(state, nowMs).stream()
+                    .map(it -> it.newestMs() > timestampMs ? asOfLastWrite(state, it) : it)
+                    .toList();
             int count = RetentionPolicy.deletable(
                     segments,
                     isDiskLow ? KEEP_NOTHING : log.config().retention(),
@@ -76,6 +81,16 @@ public final class TieredSegments {
                     timestampMs);
             return count == 0 ? start : Math.max(start, segments.get(count - 1).endOffset());
         });
+    }
+
+    /** Replaces a timestamp in the future, which would keep all later segments on the disk (KAFKA-20609). */
+    private static RetainedSegment asOfLastWrite(LogState state, RetainedSegment segment) {
+        Disk disk = state.shard().resources().disk();
+        Path file = state.files().directory().resolve(SegmentFiles.name(segment.baseOffset(), SegmentFiles.LOG));
+        return disk.exists(file)
+                ? new RetainedSegment(
+                        segment.baseOffset(), segment.endOffset(), segment.sizeBytes(), disk.modifiedMs(file))
+                : segment;
     }
 
     /**

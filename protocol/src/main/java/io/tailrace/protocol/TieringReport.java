@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * The state of tiered storage, collected from all nodes.
  *
  * <p>Each node returns its state as the entries of a DescribeConfigs response for a private resource type, so that the
- * usual authentication and ACLs apply. {@link BackupProtocol} does the same. A node without a remote store returns no
- * entries.
+ * usual authentication and ACLs apply. {@link BackupProtocol} does the same. A node without a remote store returns an
+ * empty place.
  */
 public final class TieringReport {
 

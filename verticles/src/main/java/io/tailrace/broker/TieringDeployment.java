@@ -14,7 +14,9 @@ import io.tailrace.broker.tiered.TieringDependencies;
 import io.tailrace.broker.tiered.TieringSettings;
 import io.tailrace.broker.tiered.TieringStatus;
 import io.tailrace.broker.tiered.TieringVerticle;
+import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.protocol.TieringReport;
 import io.vertx.core.DeploymentOptions;
@@ -35,6 +37,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class TieringDeployment implements CommandConfigsApi.Resource {
     private final Vertx vertx;
+    private final MetadataView metadata;
     private final TieringStatus status = new TieringStatus();
     private final Optional<TieringSettings> rules;
     private final Optional<RemoteReader> reader;
@@ -49,6 +52,7 @@ final class TieringDeployment implements CommandConfigsApi.Resource {
             Disk disk,
             NodeMetrics metrics) {
         this.vertx = vertx;
+        this.metadata = metadata.view();
         RemoteStorageMeters.register(metrics.registry(), status);
         this.rules = RemoteStorageKeys.of(config);
         Function<TieringSettings, TieringDependencies> dependencies = it -> new TieringDependencies(
@@ -73,7 +77,15 @@ final class TieringDeployment implements CommandConfigsApi.Resource {
     }
 
     List<String> problems() {
-        return status.problems(false);
+        return problems(false);
+    }
+
+    private List<String> problems(boolean withCauses) {
+        boolean lacksStore = rules.isEmpty()
+                && metadata.image().topics().values().stream().anyMatch(RemoteImage::isTiered);
+        return lacksStore
+                ? List.of("the cluster has tiered topics, which this node cannot serve without remote.storage.to")
+                : status.problems(withCauses);
     }
 
     Component downloads() {
@@ -93,9 +105,8 @@ final class TieringDeployment implements CommandConfigsApi.Resource {
 
     @Override
     public Future<DescribeConfigsResponseData> describe(DescribeConfigsRequestData request, boolean isFromNode) {
-        Map<String, String> rows = rules.map(
-                        it -> TieringReport.rows(it.address().toString(), status.topics(), status.problems(true)))
-                .orElse(Map.of());
+        String place = rules.map(it -> it.address().toString()).orElse("");
+        Map<String, String> rows = TieringReport.rows(place, status.topics(), problems(true));
         return Future.succeededFuture(CommandConfigsApi.described(request, Outcome.ok(), rows.entrySet()));
     }
 

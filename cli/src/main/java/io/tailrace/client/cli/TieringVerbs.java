@@ -36,7 +36,10 @@ final class TieringVerbs {
         }
         String place = report.place();
         if (place == null) {
-            throw new CommandException("this cluster has no remote store; set remote.storage.to on all nodes");
+            StringBuilder message =
+                    new StringBuilder("this cluster has no remote store; set remote.storage.to on all nodes");
+            report.problems().forEach(problem -> message.append("\nProblem: ").append(problem));
+            throw new CommandException(message.toString());
         }
         Table table = new Table("TOPIC", "REMOTE BYTES", "BYTES TO UPLOAD", "SECONDS WAITING", "MISSING OBJECTS");
         report.topics()

@@ -32,6 +32,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -199,7 +200,7 @@ final class TieredStorageIT {
             TopicPartition times = node.topic("times", 1, topicSettings());
             long firstMs = System.currentTimeMillis() - 1_000_000;
             long[] timestamps = IntStream.range(0, 130)
-                    .mapToLong(i -> firstMs + (i == 20 ? 5_000 : i == 70 ? 9_000 : 10L * i))
+                    .mapToLong(i -> firstMs + (i == 20 ? 5_000 : i == 70 ? 9_000 : i == 100 ? 3_000 : 10L * i))
                     .toArray();
             try (KafkaProducer<byte[], byte[]> producer = node.producer("linger.ms", "0")) {
                 for (int i = 0; i < timestamps.length; i++) {
@@ -213,6 +214,7 @@ final class TieredStorageIT {
                 admin.deleteRecords(Map.of(times, RecordsToDelete.beforeOffset(start)))
                         .all()
                         .get();
+                assertThat(offset(admin, times, OffsetSpec.maxTimestamp())).isEqualTo(start <= 70 ? 70 : 100);
                 for (long wantedMs : timestamps) {
                     long expected = IntStream.range(start, timestamps.length)
                             .filter(i -> timestamps[i] >= wantedMs - 1)
@@ -341,12 +343,29 @@ final class TieredStorageIT {
         }
 
         Path data = dir.resolve("restored");
-        assertThat(backups.restore(data, "--at", point.toString())).contains("Restored node 1");
+        String[] store = Tiers.map(tiers.settings()).entrySet().stream()
+                .flatMap(it -> Stream.of("-o", it.getKey() + "=" + it.getValue()))
+                .toArray(String[]::new);
+        assertThat(backups.restore(
+                        data,
+                        Stream.concat(Stream.of("--at", point.toString()), Stream.of(store))
+                                .toArray(String[]::new)))
+                .contains("Restored node 1");
         try (BrokerFixture node = BrokerFixture.start(data, tiers.settings());
                 Admin admin = node.admin()) {
             write(node, events, 31, 35);
             awaitLocalStart(admin, events, 30);
             assertThat(read(node, events)).isEqualTo(numbers(0, 35));
+        }
+
+        Path trial = dir.resolve("trial");
+        assertThat(backups.restore(trial, "--at", point.toString()))
+                .contains("no remote.storage.to, so tiering is turned off for: events");
+        try (BrokerFixture node = BrokerFixture.start(trial);
+                Admin admin = node.admin()) {
+            configure(admin, events, "retention.bytes", "2000000");
+            assertThat(read(node, events)).isEqualTo(numbers(0, 31));
+            assertThat(Tiers.get(node, "readyz")).doesNotContain("remote");
         }
 
         Path small = dir.resolve("small");

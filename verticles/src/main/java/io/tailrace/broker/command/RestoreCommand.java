@@ -12,6 +12,7 @@ import io.tailrace.broker.config.BackupKeys;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ConfigException;
 import io.tailrace.broker.config.KnownKeys;
+import io.tailrace.broker.config.RemoteStorageKeys;
 import io.tailrace.broker.store.DamagedObjectException;
 import io.tailrace.broker.store.Deadlines;
 import io.tailrace.broker.store.ObjectStore;
@@ -146,7 +147,7 @@ final class RestoreCommand {
         long nowMs = System.currentTimeMillis();
         ClusterImage whole = RestoredCluster.of(point, all, nowMs);
         List<TopicImage> skipped = call.has("--skip-tiered") ? RestoreOptions.tieredTopics(whole) : List.of();
-        ClusterImage restored = RestoreOptions.without(whole, skipped);
+        ClusterImage restored = adaptTiering(RestoreOptions.without(whole, skipped), config, out);
         ClusterImage cluster = noRetention ? RestoreOptions.withoutRetention(restored) : restored;
         ConfigLayers layers =
                 ConfigLayers.of(cluster, self, ConfigSchema.of(KnownKeys.definition()), config.explicit());
@@ -207,6 +208,18 @@ final class RestoreCommand {
             throw new RefusedException(
                     "the node is restored and can start, but " + missing + " ranges of offsets are missing");
         }
+    }
+
+    /** Turns tiering off if the node has no remote store. It would otherwise reject every change of these topics. */
+    private static ClusterImage adaptTiering(ClusterImage cluster, BrokerConfig config, PrintWriter out) {
+        List<String> tiered = RestoreOptions.tieredTopics(cluster).stream()
+                .map(TopicImage::name)
+                .toList();
+        if (tiered.isEmpty() || RemoteStorageKeys.of(config).isPresent()) {
+            return cluster;
+        }
+        out.println("This node has no remote.storage.to, so tiering is turned off for: " + String.join(", ", tiered));
+        return RestoreOptions.withoutTiering(cluster);
     }
 
     /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.store;
 
+import io.tailrace.protocol.time.SteadyClock;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
@@ -14,6 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
 
 /** Waits for results on a thread that may block, each for a limited time. Closing ends all waits. */
 public final class Deadlines implements AutoCloseable {
@@ -27,13 +29,32 @@ public final class Deadlines implements AutoCloseable {
      * @param party the source of the result, for the message of a timeout
      */
     public <T> T await(CompletionStage<T> stage, long timeoutMs, String party) throws IOException {
+        long startMs = SteadyClock.nowMs();
+        return await(stage, timeoutMs, party, () -> startMs);
+    }
+
+    /**
+     * Like {@link #await(CompletionStage, long, String)}, but times out only after a silence of that length.
+     *
+     * @param progressMs returns the time of the latest progress, on the steady clock
+     */
+    <T> T await(CompletionStage<T> stage, long timeoutMs, String party, LongSupplier progressMs) throws IOException {
         CompletableFuture<T> result = stage.toCompletableFuture().copy();
         waiting.add(result);
         try {
             if (closed) {
                 throw new CancellationException();
             }
-            return result.get(timeoutMs, TimeUnit.MILLISECONDS);
+            while (true) {
+                long seenMs = progressMs.getAsLong();
+                try {
+                    return result.get(timeoutMs - Math.max(0, SteadyClock.nowMs() - seenMs), TimeUnit.MILLISECONDS);
+                } catch (TimeoutException late) {
+                    if (progressMs.getAsLong() == seenMs) {
+                        throw late;
+                    }
+                }
+            }
         } catch (TimeoutException silent) {
             throw new IOException(party + " did not respond within " + timeoutMs + " ms", silent);
         } catch (ExecutionException failed) {

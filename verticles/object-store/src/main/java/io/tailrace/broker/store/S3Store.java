@@ -2,6 +2,7 @@
 package io.tailrace.broker.store;
 
 import io.tailrace.broker.nodes.JvmProxy;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -32,7 +33,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,8 +43,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Objects in a bucket of an S3-compatible server, addressed by path. An object is one PUT, from a local file, so it needs little memory and
- * leaves no parts behind. Reads, listings and deletions are retried. A PUT is retried only if the server has rejected its checksum: after any
- * other failure it may have taken effect, and no name is written twice.
+ * leaves no parts behind. Reads, listings and deletions are retried after any failure. A PUT is sent again, with the same bytes, only if
+ * the server has rejected its checksum or asks for a retry.
  */
 final class S3Store implements ObjectStore {
 
@@ -120,8 +123,12 @@ final class S3Store implements ObjectStore {
                 "content-md5", Base64.getEncoder().encodeToString(md5));
         S3Signature.Unsigned request = request("PUT", name, Map.of(), headers);
         S3Response response = exchange(request, file, MAX_XML_BYTES);
-        for (int attempt = 1; attempt < ATTEMPTS && isBadDigest(response); attempt++) {
-            LOG.warn("{}{} was damaged on its way to {}; sending it again", address, name, address.endpoint());
+        for (int attempt = 1; attempt < ATTEMPTS && (isBadDigest(response) || response.isTransient()); attempt++) {
+            if (isBadDigest(response)) {
+                LOG.warn("{}{} was damaged on its way to {}; sending it again", address, name, address.endpoint());
+            } else {
+                backOff(attempt);
+            }
             response = exchange(request, file, MAX_XML_BYTES);
         }
         require(response);
@@ -223,8 +230,12 @@ final class S3Store implements ObjectStore {
                     throw failed;
                 }
             }
-            deadlines.pause(ThreadLocalRandom.current().nextLong(FIRST_PAUSE_MS << attempt));
+            backOff(attempt);
         }
+    }
+
+    private void backOff(int attempt) throws IOException {
+        deadlines.pause(ThreadLocalRandom.current().nextLong(FIRST_PAUSE_MS << attempt));
     }
 
     private S3Response exchange(S3Signature.Unsigned unsigned, @Nullable FileChannel body, int maxBytes)
@@ -239,9 +250,12 @@ final class S3Store implements ObjectStore {
         try {
             HttpClientRequest request = await(connecting);
             request.exceptionHandler(reportedByTheResponse -> {});
-            Future<S3Response> response = request.response().compose(head -> whole(head, maxBytes));
+            AtomicLong progressMs = new AtomicLong();
+            Runnable onProgress = () -> progressMs.set(SteadyClock.nowMs());
+            Future<S3Response> response = request.response().compose(head -> whole(head, maxBytes, onProgress));
             isDone = send(request, body, response);
-            return await(response.onFailure(cut -> request.reset()));
+            onProgress.run();
+            return await(response.onFailure(cut -> request.reset()), progressMs::get);
         } catch (IOException failed) {
             isDone = false;
             throw failed;
@@ -275,7 +289,7 @@ final class S3Store implements ObjectStore {
         headers.forEach(options::putHeader);
         Future<HttpClientRequest> connecting = client.request(options);
         Future<S3Response> response =
-                connecting.compose(request -> request.send(body).compose(head -> whole(head, MAX_XML_BYTES)));
+                connecting.compose(request -> request.send(body).compose(head -> whole(head, MAX_XML_BYTES, () -> {})));
         try {
             return deadlines.await(response.toCompletionStage(), timeoutMs, uri.getHost());
         } catch (IOException failed) {
@@ -284,10 +298,12 @@ final class S3Store implements ObjectStore {
         }
     }
 
-    private static Future<S3Response> whole(HttpClientResponse head, int maxBytes) {
+    private static Future<S3Response> whole(HttpClientResponse head, int maxBytes, Runnable onProgress) {
+        onProgress.run();
         Buffer body = Buffer.buffer();
         Promise<S3Response> whole = Promise.promise();
         head.handler(part -> {
+            onProgress.run();
             if (body.length() + part.length() > maxBytes) {
                 whole.tryFail("the response has more than " + maxBytes + " bytes");
             } else {
@@ -299,9 +315,14 @@ final class S3Store implements ObjectStore {
     }
 
     private <T> T await(Future<T> step) throws IOException {
+        long startMs = SteadyClock.nowMs();
+        return await(step, () -> startMs);
+    }
+
+    private <T> T await(Future<T> step, LongSupplier progressMs) throws IOException {
         try {
             return deadlines.await(
-                    step.toCompletionStage(), timeoutMs, address.endpoint().toString());
+                    step.toCompletionStage(), timeoutMs, address.endpoint().toString(), progressMs);
         } catch (SocketException unreachable) {
             throw new IOException(address.endpoint() + ": " + Deadlines.reason(unreachable), unreachable);
         }

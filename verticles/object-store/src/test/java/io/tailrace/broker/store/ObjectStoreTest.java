@@ -145,12 +145,13 @@ final class ObjectStoreTest {
     }
 
     @Test
-    void retriesReadsButWritesNoNameTwice() throws IOException {
+    void retriesRequestsThatTheServerAsksToRepeat() throws IOException {
         SmallBucket bucket = new SmallBucket(vertx);
         try (ObjectStore store = open(bucket.endpoint, "bucket", PATIENCE_MS)) {
-            bucket.toFail.set(1);
+            bucket.toFail.set(4);
             assertThatThrownBy(() -> write(store, "x", new byte[1])).hasMessageContaining("503 SlowDown");
-            assertThat(bucket.puts).hasValue(1);
+            assertThat(bucket.puts).hasValue(4);
+            bucket.toFail.set(1);
             write(store, "y", new byte[] {7});
             bucket.toFail.set(1);
             assertThat(read(store, "y", 0, 1)).containsExactly(7);
@@ -165,6 +166,19 @@ final class ObjectStoreTest {
             write(store, "x", new byte[] {7});
             assertThat(bucket.puts).hasValue(2);
             assertThat(read(store, "x", 0, 1)).containsExactly(7);
+        }
+    }
+
+    /** The response takes longer than the timeout, but no pause in it does. */
+    @Test
+    void waitsForAResponseThatKeepsArriving() throws IOException {
+        SmallBucket bucket = new SmallBucket(vertx);
+        try (ObjectStore store = open(bucket.endpoint, "bucket", PATIENCE_MS)) {
+            write(store, "x", new byte[24]);
+        }
+        bucket.msPerByte = 100;
+        try (ObjectStore store = open(bucket.endpoint, "bucket", 3_000)) {
+            assertThat(read(store, "x", 0, 24)).hasSize(24);
         }
     }
 

@@ -31,8 +31,11 @@ final class SmallBucket {
     final URI endpoint;
     volatile boolean hangs;
     volatile String login;
+    volatile long msPerByte;
+    private final Vertx vertx;
 
     SmallBucket(Vertx vertx) {
+        this.vertx = vertx;
         HttpServer server = vertx.createHttpServer()
                 .connectionHandler(connection -> {
                     connections.incrementAndGet();
@@ -91,7 +94,7 @@ final class SmallBucket {
         }
     }
 
-    private static void read(HttpServerRequest request, Buffer object) {
+    private void read(HttpServerRequest request, Buffer object) {
         String[] range = request.getHeader("range").split("[=-]", -1);
         int first = Integer.parseInt(range[1]);
         if (object == null) {
@@ -99,9 +102,18 @@ final class SmallBucket {
         } else if (first >= object.length()) {
             reject(request, 416, "InvalidRange");
         } else {
-            request.response()
-                    .setStatusCode(206)
-                    .end(object.getBuffer(first, Math.min(object.length(), Integer.parseInt(range[2]) + 1)));
+            Buffer body = object.getBuffer(first, Math.min(object.length(), Integer.parseInt(range[2]) + 1));
+            request.response().setStatusCode(206).putHeader("content-length", Integer.toString(body.length()));
+            send(request, body);
+        }
+    }
+
+    private void send(HttpServerRequest request, Buffer rest) {
+        if (msPerByte == 0 || rest.length() == 1) {
+            request.response().end(rest);
+        } else {
+            request.response().write(rest.getBuffer(0, 1));
+            vertx.setTimer(msPerByte, due -> send(request, rest.getBuffer(1, rest.length())));
         }
     }
 

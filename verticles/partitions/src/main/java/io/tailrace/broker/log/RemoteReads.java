@@ -6,6 +6,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.RemoteSpan;
+import io.tailrace.log.TimestampedOffset;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -19,6 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +38,11 @@ final class RemoteReads {
     private static final long FETCH_WAIT_MS = 500;
 
     private static final long MAX_WAIT_MS = 5_000;
+
+    /** Kafka's default for {@code remote.list.offsets.request.timeout.ms}. Some clients do not repeat a search. */
+    private static final long SEARCH_WAIT_MS = 30_000;
+
+    private static final long BUSY_PAUSE_MS = 50;
 
     /**
      * The batches that were downloaded from the remote store for one fetch, by the index of their partition in the
@@ -84,7 +91,7 @@ final class RemoteReads {
             RemoteLog log =
                     Objects.requireNonNull(Objects.requireNonNull(hosted[i]).remote());
             Read.Part part = request.parts().get(i);
-            ask(it -> it.read(part.partition(), log, part.fetchOffset()))
+            ask(it -> it.read(part.partition(), log, part.fetchOffset()), done)
                     .onComplete(read -> context.runOnContext(onShard -> {
                         if (done.future().isComplete()) {
                             if (read.succeeded()) {
@@ -136,17 +143,45 @@ final class RemoteReads {
             int index = i;
             missing.set(index);
             results.set(index, ListOffsets.Result.refused(Errors.KAFKA_STORAGE_ERROR));
-            ask(it -> it.search(part.partition(), log, timestampMs))
-                    .onSuccess(found -> context.runOnContext(onShard -> {
-                        results.set(index, found.map(Lookups::result).orElse(fallback));
+            LongFunction<Future<Optional<TimestampedOffset>>> search =
+                    fromMs -> ask(it -> it.search(part.partition(), log, fromMs), done);
+            Future<Optional<TimestampedOffset>> found = search.apply(timestampMs);
+            if (part.timestamp() == ListOffsetsRequest.MAX_TIMESTAMP) {
+                // The record with the greatest timestamp of its object may have been deleted.
+                found = found.compose(first -> first.isPresent()
+                        ? Future.succeededFuture(first)
+                        : newest(search, Math.max(0, fallback.timestamp()), timestampMs - 1, first));
+            }
+            // Report a failure after a pause, so that the client does not repeat the failing search at once.
+            found.recover(cause -> context.owner().timer(FETCH_WAIT_MS).transform(over -> Future.failedFuture(cause)))
+                    .onComplete(result -> context.runOnContext(onShard -> {
+                        if (result.succeeded()) {
+                            results.set(index, result.result().map(Lookups::result).orElse(fallback));
+                        }
                         missing.clear(index);
                         if (missing.isEmpty()) {
                             done.tryComplete();
                         }
                     }));
         }
-        return (missing.isEmpty() ? Future.succeededFuture() : await(done, MAX_WAIT_MS))
+        return (missing.isEmpty() ? Future.succeededFuture() : await(done, SEARCH_WAIT_MS))
                 .map(over -> new ListOffsets.Reply(List.copyOf(results)));
+    }
+
+    /** Finds the first record with the greatest timestamp in a closed range, by bisection. Otherwise returns {@code best}. */
+    private static Future<Optional<TimestampedOffset>> newest(
+            LongFunction<Future<Optional<TimestampedOffset>>> search,
+            long lowMs,
+            long highMs,
+            Optional<TimestampedOffset> best) {
+        if (lowMs > highMs) {
+            return Future.succeededFuture(best);
+        }
+        long middleMs = lowMs + (highMs - lowMs) / 2;
+        return search.apply(middleMs)
+                .compose(found -> found.isPresent()
+                        ? newest(search, Math.max(middleMs, found.get().timestampMs()) + 1, highMs, found)
+                        : newest(search, lowMs, middleMs - 1, best));
     }
 
     /**
@@ -166,8 +201,16 @@ final class RemoteReads {
         return remoteMaxMs >= part.timestamp() ? part.timestamp() : -1;
     }
 
-    private <T> Future<T> ask(Function<RemoteStore, Future<T>> request) {
-        return store.map(request).orElseGet(() -> Future.failedFuture("this node has no remote store"));
+    /** Sends a request to the store. While there is no room for its download, repeats it until the caller is done. */
+    private <T> Future<T> ask(Function<RemoteStore, Future<T>> request, Promise<Void> done) {
+        return store.map(request)
+                .orElseGet(() -> Future.failedFuture("this node has no remote store"))
+                .recover(cause -> cause instanceof RemoteStore.BusyException
+                        ? context.owner()
+                                .timer(BUSY_PAUSE_MS)
+                                .compose(over ->
+                                        done.future().isComplete() ? Future.failedFuture(cause) : ask(request, done))
+                        : Future.failedFuture(cause));
     }
 
     private Future<Void> await(Promise<Void> done, long timeoutMs) {

@@ -5,6 +5,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.log.TimestampedOffset;
 import io.vertx.core.Future;
+import java.io.IOException;
 import java.util.Optional;
 
 /**
@@ -12,6 +13,15 @@ import java.util.Optional;
  * complete on any thread, and may take very long.
  */
 public interface RemoteStore {
+    /** The node has no room for another download now. The store has not failed, and the caller may ask again soon. */
+    final class BusyException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        public BusyException() {
+            super("too many downloads are pending");
+        }
+    }
+
     /**
      * Downloads a run of batches that includes the batch with this offset or, if there is none, the next batch after
      * it. The offset must lie within the remote log.

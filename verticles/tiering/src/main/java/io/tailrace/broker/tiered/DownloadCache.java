@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiered;
 
+import io.tailrace.broker.log.RemoteStore;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.io.IOException;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.function.Consumer;
@@ -72,7 +72,7 @@ final class DownloadCache<V> {
             entries.putLast(name, entry);
         }
         if (entry == null) {
-            return Future.failedFuture(new IOException("too many downloads are pending"));
+            return Future.failedFuture(new RemoteStore.BusyException());
         }
         markRead(entry);
         return entry.value.future();

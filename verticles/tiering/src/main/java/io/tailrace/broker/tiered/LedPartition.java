@@ -20,6 +20,7 @@ import io.tailrace.protocol.TieringReport;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
@@ -33,8 +34,9 @@ import org.slf4j.LoggerFactory;
  * Runs the uploads, the retention and the cleanup of one tiered partition, during one epoch in which this node is its
  * leader.
  *
- * <p>Only one step runs at a time, and each step is chosen from the latest metadata. So a step whose outcome is
- * unknown, as after a timeout, needs no special handling.
+ * <p>Only one step that changes the metadata runs at a time, and each is chosen from the latest metadata. So a step
+ * whose outcome is unknown, as after a timeout, needs no special handling. A sweep runs beside them, because it is safe
+ * with any image.
  */
 final class LedPartition {
     private static final Logger LOG = LoggerFactory.getLogger(LedPartition.class);
@@ -57,9 +59,9 @@ final class LedPartition {
 
     /** The kinds of steps that access the remote store. */
     enum Transfer {
-        NONE,
-        /** A split or a sweep, which retention needs to delete objects. The upload rate does not apply to it. */
-        CLEANUP,
+        /** A short read that retention needs to delete objects. The upload rate does not apply to it. */
+        SPLIT,
+        SWEEP,
         UPLOAD
     }
 
@@ -77,9 +79,14 @@ final class LedPartition {
 
     private long describedFrom;
     private boolean isBusy;
+    private boolean isSweeping;
 
     // This and the following times are readings of SteadyClock.
     private long nextUploadMs = Long.MIN_VALUE;
+
+    /** Limits the uploads of the active segment. Records with old timestamps would each make it due again. */
+    private long nextActiveUploadMs = Long.MIN_VALUE;
+
     private long nextSplitMs = Long.MIN_VALUE;
     private long nextSweepMs;
     private long lastProgressMs = SteadyClock.nowMs();
@@ -142,23 +149,23 @@ final class LedPartition {
 
     /**
      * Runs the steps that need no access to the remote store: describing the local segments and applying retention.
-     * Completes with the kind of step for which {@link #transfer} should be called next.
+     * Completes with the kinds of steps for which {@link #transfer} should be called next, in that order.
      */
-    Future<Transfer> prepare() {
+    Future<List<Transfer>> prepare() {
         if (isBusy) {
-            return measureLag().map(Transfer.NONE).otherwise(Transfer.NONE);
+            return measureLag().transform(measured -> Future.succeededFuture(nextSweep()));
         }
         return exclusively(() -> (plan() == null ? describe() : Future.<Void>succeededFuture())
                 .compose(described -> trim())
                 .compose(trimmed -> plan() == null ? describe() : Future.<Void>succeededFuture())
-                .map(ready -> nextTransfer())
+                .map(ready -> nextTransfers())
                 .recover(cause -> {
                     if (cause instanceof IOException || cause instanceof BusException) {
                         LOG.debug("{}: tiering waits: {}", key.topicPartition(), cause.getMessage());
                     } else {
                         LOG.error("{}: tiering has failed", key.topicPartition(), cause);
                     }
-                    return Future.succeededFuture(Transfer.NONE);
+                    return Future.succeededFuture(List.of());
                 }));
     }
 
@@ -173,8 +180,7 @@ final class LedPartition {
                 : ask(new DescribeSegments(key, leaderEpoch, remote.endOffset()))
                         .onSuccess(reply -> {
                             if (reply.error() == Errors.NONE) {
-                                setLag(new TieringPlan(remote, reply, config, System.currentTimeMillis())
-                                        .dueSegments());
+                                setLag(dueSegments(new TieringPlan(remote, reply, config, System.currentTimeMillis())));
                             }
                         });
     }
@@ -189,6 +195,9 @@ final class LedPartition {
      * ran and succeeded.
      */
     Future<Boolean> transfer(Transfer kind) {
+        if (kind == Transfer.SWEEP) {
+            return isSweepDue() ? sweep().map(true).otherwise(false) : Future.succeededFuture(false);
+        }
         if (isBusy) {
             return Future.succeededFuture(false);
         }
@@ -200,11 +209,11 @@ final class LedPartition {
 
     private @Nullable Future<Void> start(Transfer kind) {
         TieringPlan plan = plan();
-        if (plan != null && kind == Transfer.CLEANUP && isCleanupDue(plan.remote())) {
-            return isSplitDue(plan.remote()) ? split(plan.remote()) : sweep(plan.remote());
+        if (plan != null && kind == Transfer.SPLIT && isSplitDue(plan.remote())) {
+            return split(plan.remote());
         }
         if (plan != null && kind == Transfer.UPLOAD && isUploadDue(plan)) {
-            return upload(plan, plan.dueSegments().getFirst().endOffset());
+            return upload(plan, dueSegments(plan).getFirst());
         }
         return null;
     }
@@ -246,12 +255,12 @@ final class LedPartition {
                 .isPresent();
     }
 
-    private Transfer nextTransfer() {
+    private List<Transfer> nextTransfers() {
         TieringPlan plan = plan();
         if (plan == null) {
-            return Transfer.NONE;
+            return List.of();
         }
-        setLag(plan.dueSegments());
+        setLag(dueSegments(plan));
         gap = plan.hasGap()
                 ? key.topicPartition() + ": offsets " + plan.remote().endOffset() + " to "
                         + (plan.local().localStartOffset() - 1)
@@ -260,17 +269,35 @@ final class LedPartition {
         if (plan.remote().startOffset() > sweptStartOffset) {
             sweepSoon();
         }
-        if (dependencies.metadata().image().remote().storeId().isEmpty()) {
-            return Transfer.NONE;
+        if (!hasStore()) {
+            return List.of();
         }
-        if (isCleanupDue(plan.remote())) {
-            return Transfer.CLEANUP;
+        List<Transfer> due = new ArrayList<>(nextSweep());
+        if (isSplitDue(plan.remote())) {
+            due.add(Transfer.SPLIT);
         }
-        return isUploadDue(plan) ? Transfer.UPLOAD : Transfer.NONE;
+        if (isUploadDue(plan)) {
+            due.add(Transfer.UPLOAD);
+        }
+        return due;
     }
 
-    private boolean isCleanupDue(RemoteLog remote) {
-        return isSplitDue(remote) || SteadyClock.nowMs() >= nextSweepMs;
+    private boolean hasStore() {
+        return dependencies.metadata().image().remote().storeId().isPresent();
+    }
+
+    private List<Transfer> nextSweep() {
+        return isSweepDue() ? List.of(Transfer.SWEEP) : List.of();
+    }
+
+    private boolean isSweepDue() {
+        return !isSweeping && SteadyClock.nowMs() >= nextSweepMs && hasStore() && remote() != null;
+    }
+
+    private List<RetainedSegment> dueSegments(TieringPlan plan) {
+        return plan.dueSegments().stream()
+                .filter(segment -> !plan.isActive(segment) || SteadyClock.nowMs() >= nextActiveUploadMs)
+                .toList();
     }
 
     private boolean isSplitDue(RemoteLog remote) {
@@ -282,7 +309,7 @@ final class LedPartition {
     private boolean isUploadDue(TieringPlan plan) {
         return SteadyClock.nowMs() >= nextUploadMs
                 && !plan.hasGap()
-                && !plan.dueSegments().isEmpty();
+                && !dueSegments(plan).isEmpty();
     }
 
     /**
@@ -299,24 +326,32 @@ final class LedPartition {
                 });
     }
 
-    private Future<Void> sweep(RemoteLog remote) {
+    private Future<?> sweep() {
         ClusterImage image = dependencies.metadata().image();
+        RemoteLog remote = image.remote().log(key.topicId(), key.partition());
+        if (remote == null) {
+            return Future.succeededFuture();
+        }
+        // Set these first, so that a call of sweepSoon during this sweep takes effect.
+        isSweeping = true;
+        sweptStartOffset = remote.startOffset();
+        nextSweepMs = SteadyClock.nowMs() + services.settings().sweepIntervalMs();
         return inStore(folder -> new Sweep(folder, image).log(key))
-                .onSuccess(missing -> {
+                .andThen(done -> isSweeping = false)
+                .onSuccess(result -> {
                     dependencies.status().succeeded(TieringStatus.Operation.DELETE, key.topicPartition());
-                    sweptStartOffset = remote.startOffset();
-                    nextSweepMs = SteadyClock.nowMs() + services.settings().sweepIntervalMs();
+                    if (!result.isComplete()) {
+                        nextSweepMs = SteadyClock.nowMs();
+                    }
                     // ObjectChecker looks at each of them again, so an outdated image causes no lasting report.
-                    missing.forEach(span -> dependencies
-                            .status()
-                            .health()
-                            .suspect(key, remote.generation(), span, "objects are missing"));
+                    ObjectHealth health = dependencies.status().health();
+                    result.missing()
+                            .forEach(span -> health.suspect(key, remote.generation(), span, "objects are missing"));
                 })
                 .onFailure(cause -> {
                     nextSweepMs = SteadyClock.nowMs() + sweepDelayMs();
                     failed(TieringStatus.Operation.DELETE, cause);
-                })
-                .mapEmpty();
+                });
     }
 
     private void sweepSoon() {
@@ -328,15 +363,18 @@ final class LedPartition {
                 services.settings().retentionCheckMs(), services.settings().sweepIntervalMs());
     }
 
-    private Future<Void> upload(TieringPlan plan, long toExclusive) {
+    private Future<Void> upload(TieringPlan plan, RetainedSegment segment) {
         RemoteLog remote = plan.remote();
         int maxBytes = plan.local().isDiskLow() ? MAX_OBJECT_BYTES_ON_LOW_DISK : MAX_OBJECT_BYTES;
-        return ask(new ReadForUpload(key, leaderEpoch, remote.endOffset(), toExclusive, maxBytes))
+        return ask(new ReadForUpload(key, leaderEpoch, remote.endOffset(), segment.endOffset(), maxBytes))
                 .compose(read -> read.records().isEmpty()
                         ? LedPartition.<RemoteChange.Add>refused(read.error())
                         : write(remote, read).andThen(written -> read.records().release()))
                 .compose(add -> change(add).onSuccess(added -> {
                     lastProgressMs = SteadyClock.nowMs();
+                    if (plan.isActive(segment) && add.object().endOffset() >= segment.endOffset()) {
+                        nextActiveUploadMs = lastProgressMs + services.settings().retentionCheckMs();
+                    }
                     dependencies.status().succeeded(TieringStatus.Operation.UPLOAD, key.topicPartition());
                     dependencies.status().uploaded(add.object().bytes());
                     if (hasFailedUpload) {

@@ -49,7 +49,17 @@ record ObjectWriter(ClusterFolder folder, LogFolder logFolder, LongConsumer afte
             upload.finish();
             span = index.span(new RemoteSpan.ObjectRef(leaderEpoch, nonce, copier.sizeBytes(), encoded.length), 0);
         }
-        folder.verify(name, index, span.object());
+        try {
+            folder.verify(name, index, span.object());
+        } catch (IOException failed) {
+            // The controller has never heard of this object. A sweep could not tell that, and would keep it for now.
+            try {
+                folder.delete(name);
+            } catch (IOException alsoFailed) {
+                failed.addSuppressed(alsoFailed);
+            }
+            throw failed;
+        }
         return new RemoteChange.Add(log.generation(), span, log.nextSiblings(), copier.lastEpoch());
     }
 

@@ -272,7 +272,11 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
         Promise<T> result = Promise.promise();
         context.runOnContext(begun -> Future.succeededFuture()
                 .compose(ready -> work.get())
-                .onFailure(cause -> status.failed(TieringStatus.Operation.DOWNLOAD, partition.topicPartition(), cause))
+                .onFailure(cause -> {
+                    if (!(cause instanceof BusyException)) {
+                        status.failed(TieringStatus.Operation.DOWNLOAD, partition.topicPartition(), cause);
+                    }
+                })
                 .onSuccess(read -> status.succeeded(TieringStatus.Operation.DOWNLOAD, partition.topicPartition()))
                 .onComplete(result));
         return result.future();

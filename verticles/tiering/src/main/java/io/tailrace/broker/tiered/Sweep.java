@@ -26,11 +26,16 @@ import java.util.stream.LongStream;
  * in Tailrace's format are left alone. The methods do blocking I/O.
  */
 record Sweep(ClusterFolder folder, ClusterImage image) {
+    /** The maximum number of deletions after one listing. It keeps a step short, so that sweeps take turns. */
+    static final int MAX_DELETIONS = 256;
+
+    private static final int MAX_MISSING = 10_000;
+
     /**
-     * The maximum number of object names to collect for deletion in one listing, which bounds the memory. If there are
-     * more, the folder is listed again.
+     * @param isComplete false if garbage remains, and so the sweep must be repeated
+     * @param missing the spans that lack objects in the store
      */
-    private static final int MAX_NAMES = 10_000;
+    record Result(boolean isComplete, List<RemoteSpan> missing) {}
 
     /** Sums up the objects that a listing has found in the offset range of one span. */
     private static final class Tally {
@@ -62,7 +67,10 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
         List<LogFolder> ended = new ArrayList<>();
         folder.list("", name -> LogFolder.parse(name).filter(this::hasEnded).ifPresent(ended::add));
         for (LogFolder log : ended) {
-            deleteIf(log, any -> true);
+            boolean isEmpty;
+            do {
+                isEmpty = deleteIf(log, any -> true);
+            } while (!isEmpty);
             try {
                 folder.delete(log.name());
             } catch (DirectoryNotEmptyException foreignFiles) {
@@ -87,13 +95,11 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
      *
      * <p>The index of a merged span is read only if the names in the span's range suggest an orphan or a loss, or if the
      * span has partly expired. So a typical sweep lists the folder once and downloads nothing.
-     *
-     * @return the spans that lack objects in the store; at most {@link #MAX_NAMES}
      */
-    List<RemoteSpan> log(PartitionKey partition) throws IOException {
+    Result log(PartitionKey partition) throws IOException {
         RemoteLog log = image.remote().log(partition.topicId(), partition.partition());
         if (log == null) {
-            return List.of();
+            return new Result(true, List.of());
         }
         LogFolder logFolder = LogFolder.of(partition, log);
         int leaderEpoch = partition.in(image).orElseThrow().leaderEpoch();
@@ -103,7 +109,7 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
             NavigableMap<Long, RemoteSpan> byEnd = new TreeMap<>();
             spans.forEach(span -> byEnd.put(span.endOffset(), span));
             Map<RemoteSpan, Tally> tallies = new HashMap<>();
-            deleteIf(logFolder, tallies::clear, leaf -> {
+            boolean isComplete = deleteIf(logFolder, leaf -> {
                 if (leaf.endOffset() <= log.startOffset()) {
                     return true;
                 }
@@ -123,6 +129,9 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
                 }
                 return isOrphan;
             });
+            if (!isComplete) {
+                return new Result(false, missing);
+            }
             List<RemoteSpan> doubtful = new ArrayList<>();
             for (RemoteSpan span : spans) {
                 Tally tally = tallies.computeIfAbsent(span, none -> new Tally());
@@ -137,34 +146,27 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
                         isIncomplete = true;
                     }
                 }
-                if (isLost && isIncomplete && missing.size() < MAX_NAMES) {
+                if (isLost && isIncomplete && missing.size() < MAX_MISSING) {
                     missing.add(span);
                 }
             }
             doubtful.removeIf(span -> span.endOffset() <= log.startOffset());
             spans = doubtful;
         } while (!spans.isEmpty());
-        return missing;
+        return new Result(true, missing);
     }
 
-    private void deleteIf(LogFolder log, Predicate<LogFolder.Leaf> isGarbage) throws IOException {
-        deleteIf(log, () -> {}, isGarbage);
-    }
-
-    private void deleteIf(LogFolder log, Runnable beforeListing, Predicate<LogFolder.Leaf> isGarbage)
-            throws IOException {
+    /** Lists a folder and deletes garbage in it. Returns false if more may remain. */
+    private boolean deleteIf(LogFolder log, Predicate<LogFolder.Leaf> isGarbage) throws IOException {
         List<String> garbage = new ArrayList<>();
-        do {
-            garbage.clear();
-            beforeListing.run();
-            folder.list(log.name(), name -> {
-                if (LogFolder.Leaf.parse(name).filter(isGarbage).isPresent() && garbage.size() < MAX_NAMES) {
-                    garbage.add(name);
-                }
-            });
-            for (String name : garbage) {
-                folder.delete(log.resolve(name));
+        folder.list(log.name(), name -> {
+            if (LogFolder.Leaf.parse(name).filter(isGarbage).isPresent() && garbage.size() < MAX_DELETIONS) {
+                garbage.add(name);
             }
-        } while (garbage.size() == MAX_NAMES);
+        });
+        for (String name : garbage) {
+            folder.delete(log.resolve(name));
+        }
+        return garbage.size() < MAX_DELETIONS;
     }
 }

@@ -45,15 +45,25 @@ record TieringPlan(RemoteLog remote, DescribeSegments.Reply local, RemoteStorage
         }
         List<RetainedSegment> segments = local.segments();
         int sealed = segments.size() - 1;
+        // A timestamp in the future must not delay the upload of its segment, and with it of all later ones.
+        List<RetainedSegment> aged = segments.stream()
+                .map(it -> it.newestMs() > nowMs && !isActive(it)
+                        ? new RetainedSegment(it.baseOffset(), it.endOffset(), it.sizeBytes(), 0)
+                        : it)
+                .toList();
         boolean waits = config.upload().retentionMs() != 0 && !local.isDiskLow();
         int count = Math.max(
-                waits ? Math.min(sealed, expired(segments, config.upload())) : sealed,
-                expired(segments, new RetentionConfig(true, config.local().retentionMs(), -1)));
+                waits ? Math.min(sealed, expired(aged, config.upload())) : sealed,
+                expired(aged, new RetentionConfig(true, config.local().retentionMs(), -1)));
         return segments.stream()
                 .limit(count)
                 .takeWhile(segment -> segment.endOffset() <= local.lastStableOffset())
                 .filter(segment -> segment.sizeBytes() > 0)
                 .toList();
+    }
+
+    boolean isActive(RetainedSegment segment) {
+        return segment.equals(local.segments().getLast());
     }
 
     private int expired(List<RetainedSegment> segments, RetentionConfig retention) {

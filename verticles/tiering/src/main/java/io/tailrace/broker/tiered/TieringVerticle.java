@@ -33,7 +33,8 @@ public final class TieringVerticle extends VerticleBase {
     private static final Logger LOG = LoggerFactory.getLogger(TieringVerticle.class);
     private static final long TICK_MS = 2_000;
     private static final int MAX_UPLOADS = 4;
-    private static final int MAX_CLEANUPS = 2;
+    private static final int MAX_SPLITS = 2;
+    private static final int MAX_SWEEPS = 2;
     private static final int MAX_PREPARATIONS = 16;
 
     private final TieringSettings settings;
@@ -41,9 +42,12 @@ public final class TieringVerticle extends VerticleBase {
     private final TaskQueue<LedPartition> preparations = new TaskQueue<>(MAX_PREPARATIONS, this::prepare);
     private final TaskQueue<LedPartition> uploads = new TaskQueue<>(MAX_UPLOADS, this::upload);
 
-    // Cleanups have their own queue, so that uploads that wait for the rate limit cannot keep expired objects alive.
-    private final TaskQueue<LedPartition> cleanups =
-            new TaskQueue<>(MAX_CLEANUPS, partition -> transfer(partition, Transfer.CLEANUP));
+    // Each kind has its own queue. Uploads that wait for the rate limit then keep no expired objects alive, and slow
+    // deletions delay no uploads.
+    private final TaskQueue<LedPartition> splits =
+            new TaskQueue<>(MAX_SPLITS, partition -> transfer(partition, Transfer.SPLIT));
+    private final TaskQueue<LedPartition> sweeps =
+            new TaskQueue<>(MAX_SWEEPS, partition -> transfer(partition, Transfer.SWEEP));
 
     private final UploadBudget budget = new UploadBudget(SteadyClock.nowMs());
 
@@ -68,7 +72,7 @@ public final class TieringVerticle extends VerticleBase {
         StoreThreads threads = new StoreThreads(
                 vertx,
                 "tailrace-remote-upload",
-                MAX_UPLOADS + MAX_CLEANUPS + 1,
+                MAX_UPLOADS + MAX_SPLITS + MAX_SWEEPS + 1,
                 dependencies.stores().get(),
                 settings.secret());
         services = new LedPartition.Services(settings, dependencies, threads, budget);
@@ -124,7 +128,8 @@ public final class TieringVerticle extends VerticleBase {
         }
         before.values().forEach(preparations::remove);
         before.values().forEach(uploads::remove);
-        before.values().forEach(cleanups::remove);
+        before.values().forEach(splits::remove);
+        before.values().forEach(sweeps::remove);
         led.values().forEach(preparations::add);
         Map<String, TieringReport.Totals> byTopic = new TreeMap<>();
         led.forEach((key, partition) -> byTopic.merge(key.topic(), partition.totals(), TieringReport.Totals::plus));
@@ -142,13 +147,15 @@ public final class TieringVerticle extends VerticleBase {
     private Future<?> prepare(LedPartition partition) {
         return isStopped
                 ? Future.succeededFuture()
-                : partition.prepare().onSuccess(next -> {
-                    switch (next) {
-                        case UPLOAD -> uploads.add(partition);
-                        case CLEANUP -> cleanups.add(partition);
-                        case NONE -> {}
-                    }
-                });
+                : partition.prepare().onSuccess(due -> due.forEach(kind -> queue(kind).add(partition)));
+    }
+
+    private TaskQueue<LedPartition> queue(Transfer kind) {
+        return switch (kind) {
+            case SPLIT -> splits;
+            case SWEEP -> sweeps;
+            case UPLOAD -> uploads;
+        };
     }
 
     /**

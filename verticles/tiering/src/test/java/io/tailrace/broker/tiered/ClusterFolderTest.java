@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.store.DamagedObjectException;
 import io.tailrace.broker.store.DirectoryStore;
+import io.tailrace.broker.store.ObjectStore;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.ReadForUpload;
 import io.tailrace.cluster.metadata.ClusterImage;
@@ -34,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -229,6 +231,39 @@ class ClusterFolderTest {
     }
 
     @Test
+    void anUploadThatFailsItsCheckLeavesNoObject() throws IOException {
+        ObjectStore unreadable = new ObjectStore() {
+            @Override
+            public Upload create(String name) throws IOException {
+                return store.create(name);
+            }
+
+            @Override
+            public byte[] read(String name, long position, int length) throws IOException {
+                throw new IOException("no response");
+            }
+
+            @Override
+            public void list(String folder, Consumer<String> leaves) throws IOException {
+                store.list(folder, leaves);
+            }
+
+            @Override
+            public void delete(String name) throws IOException {
+                store.delete(name);
+            }
+
+            @Override
+            public void close() {}
+        };
+        folder = new ClusterFolder(unreadable, STORE_ID, Optional.empty());
+
+        assertThatThrownBy(() -> upload(LEADER_EPOCH, 1)).hasMessage("no response");
+
+        assertThat(files()).isEmpty();
+    }
+
+    @Test
     void aSweepDeletesExactlyWhatNoImageCanList() throws IOException {
         List<String> listed = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
@@ -247,12 +282,12 @@ class ClusterFolderTest {
                 .toString());
         log = log.trim(11);
 
-        assertThat(new Sweep(folder, image(true)).log(KEY)).isEmpty();
+        assertThat(new Sweep(folder, image(true)).log(KEY).missing()).isEmpty();
         assertThat(files()).isEqualTo(listed.subList(5, listed.size()));
 
         Files.delete(logDirectory().resolve(listed.get(21)));
         Files.delete(logDirectory().resolve(listed.get(39)));
-        assertThat(new Sweep(folder, image(true)).log(KEY))
+        assertThat(new Sweep(folder, image(true)).log(KEY).missing())
                 .as("missing objects")
                 .map(LogFolder::leaf)
                 .containsExactlyInAnyOrder(listed.get(21), listed.get(39));
@@ -273,10 +308,24 @@ class ClusterFolderTest {
         Files.delete(logDirectory().resolve(listed.remove(9)));
 
         assertThat(log.spans().getLast().isGroup()).isTrue();
-        assertThat(new Sweep(folder, image(true)).log(KEY))
+        assertThat(new Sweep(folder, image(true)).log(KEY).missing())
                 .as("missing objects")
                 .hasSize(1);
         assertThat(files()).isEqualTo(listed);
+    }
+
+    @Test
+    void aSweepWorksInShortSteps() throws IOException {
+        Files.createDirectories(logDirectory());
+        for (int end = 1; end <= Sweep.MAX_DELETIONS + 3; end++) {
+            Files.createFile(logDirectory().resolve(LogFolder.leaf(end, LEADER_EPOCH, 1, 1)));
+        }
+        log = log.trim(1_000);
+
+        assertThat(new Sweep(folder, image(true)).log(KEY).isComplete()).isFalse();
+        assertThat(files()).hasSize(3);
+        assertThat(new Sweep(folder, image(true)).log(KEY).isComplete()).isTrue();
+        assertThat(files()).isEmpty();
     }
 
     /** Redpanda's issue 15171: an interrupted deletion is completed. */

@@ -39,7 +39,7 @@ import org.apache.kafka.common.resource.ResourceType;
  * UNSUPPORTED_VERSION. A partition named twice is INVALID_REQUEST. Leader epochs are checked from 4 on (KIP-320). Until
  * a new leader knows its high watermark, it answers only for the start; all else waits briefly, then gets
  * OFFSET_NOT_AVAILABLE (from 5, KIP-207; LEADER_NOT_AVAILABLE before). The timeout of version 10 is ignored: a
- * search in the remote store ends after 5 s with a retriable error, and the retry finds its downloads.
+ * search in the remote store ends after 30 s with a retriable error, and the retry finds its downloads.
  */
 public record ListOffsetsApi(Bus bus, MetadataView metadata, Authorizer authorizer)
         implements KafkaApi<ListOffsetsRequestData> {

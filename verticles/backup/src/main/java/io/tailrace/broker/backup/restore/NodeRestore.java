@@ -107,7 +107,8 @@ public final class NodeRestore {
         NodeRestore restore = new NodeRestore(point, key -> cluster.partition(key.topic(), key.partition())
                 .filter(it -> it.replicas().contains(to.nodeId()))
                 .isPresent());
-        if (!RestoreOptions.tieredTopics(cluster).isEmpty()) {
+        if (RestoreOptions.tieredTopics(point.catalog().image()).stream()
+                .anyMatch(topic -> cluster.topic(topic.id()).isPresent())) {
             restore.requireSpace(to.logDirs());
         }
         RestoreNote.begin(to.metadataDir());

@@ -45,6 +45,16 @@ public record RestoreOptions(boolean partial, int schemaIdsToSkip) {
                 .values().stream().filter(RemoteImage::isTiered).toList();
     }
 
+    /** Returns the metadata with tiered storage turned off for all topics. */
+    public static ClusterImage withoutTiering(ClusterImage cluster) {
+        List<String> removed = List.of(TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG);
+        return ImageBuilder.apply(
+                cluster,
+                tieredTopics(cluster).stream()
+                        .map(it -> new MetadataRecord.ConfigChanged(ConfigTarget.topic(it.name()), Map.of(), removed))
+                        .toList());
+    }
+
     public static ClusterImage without(ClusterImage cluster, List<TopicImage> topics) {
         return ImageBuilder.apply(
                 cluster,
