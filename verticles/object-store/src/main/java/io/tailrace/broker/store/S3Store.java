@@ -300,7 +300,10 @@ final class S3Store implements ObjectStore {
 
     private static Future<S3Response> whole(HttpClientResponse head, int maxBytes, Runnable onProgress) {
         onProgress.run();
-        Buffer body = Buffer.buffer();
+        // Growing the buffer would need twice the memory.
+        String length = head.getHeader("content-length");
+        Buffer body = Buffer.buffer(
+                length != null && length.matches("\\d{1,9}") ? Math.min(maxBytes, Integer.parseInt(length)) : 0);
         Promise<S3Response> whole = Promise.promise();
         head.handler(part -> {
             onProgress.run();

@@ -37,6 +37,15 @@ public record RemoteBatches(SharedFile file, ByteBuffer table, List<AbortedTrans
         return table.flip();
     }
 
+    /** Returns the table of a single batch. It needs only the batch's header. */
+    public static ByteBuffer tableOf(RecordBatchView batch) {
+        return ByteBuffer.allocate(ENTRY_BYTES)
+                .putLong(batch.baseOffset())
+                .putLong(batch.nextOffset())
+                .putInt(batch.sizeInBytes())
+                .flip();
+    }
+
     /**
      * Returns the downloaded batches from {@code offset} on, with the same limits as
      * {@link io.tailrace.log.PartitionLog#read}.

@@ -8,10 +8,10 @@ import io.tailrace.log.TimestampedOffset;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.DiskFile;
 import io.tailrace.log.disk.SharedFile;
-import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.segment.BatchHit;
 import io.tailrace.log.txn.AbortedTransaction;
 import io.tailrace.protocol.record.RecordBatchView;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,37 +26,32 @@ import java.util.Optional;
  * All methods do blocking I/O.
  */
 record CachedBlock(SharedFile file, int recordBytes, int tableBytes) {
-    /** Writes each block to its own cache file. {@code bytes} holds the downloaded blocks back to back. */
-    static List<CachedBlock> write(Disk disk, Path path, byte[] bytes, List<ObjectIndex.Block> blocks) {
+    /** Downloads adjacent blocks of an object, each into its own cache file. */
+    static List<CachedBlock> download(
+            ClusterFolder folder, String object, List<ObjectIndex.Block> blocks, Disk disk, Path path)
+            throws IOException {
         List<CachedBlock> written = new ArrayList<>();
+        boolean isComplete = false;
         try {
-            for (ObjectIndex.Block block : blocks) {
-                int position = block.position() - blocks.getFirst().position();
-                written.add(write(
-                        disk,
-                        path,
-                        ByteBuffer.wrap(bytes, position, block.bytes()).slice()));
+            folder.read(object, blocks, (block, position, bytes) -> {
+                if (position == 0) {
+                    ByteBuffer table = bytes.remaining() == block.bytes()
+                            ? RemoteBatches.tableOf(bytes.duplicate())
+                            : RemoteBatches.tableOf(new RecordBatchView().at(bytes, 0));
+                    DiskFile file = disk.open(path, Disk.OpenMode.TRUNCATE);
+                    written.add(new CachedBlock(new SharedFile(file), block.bytes(), table.remaining()));
+                    disk.delete(path);
+                    file.write(table, block.bytes());
+                }
+                written.getLast().file.file().write(bytes, position);
+            });
+            isComplete = true;
+            return written;
+        } finally {
+            if (!isComplete) {
+                written.forEach(block -> block.file.release());
             }
-        } catch (StorageException e) {
-            written.forEach(block -> block.file.release());
-            throw e;
         }
-        return written;
-    }
-
-    private static CachedBlock write(Disk disk, Path path, ByteBuffer batches) {
-        int recordBytes = batches.remaining();
-        ByteBuffer table = RemoteBatches.tableOf(batches.duplicate());
-        int tableBytes = table.remaining();
-        DiskFile file = disk.open(path, Disk.OpenMode.TRUNCATE);
-        try {
-            disk.delete(path);
-            file.write(new ByteBuffer[] {batches, table}, 2, 0);
-        } catch (StorageException e) {
-            file.close();
-            throw e;
-        }
-        return new CachedBlock(new SharedFile(file), recordBytes, tableBytes);
     }
 
     /** Loads the batches into the page cache and returns them. The result holds its own reference to the file. */

@@ -5,12 +5,13 @@ import io.tailrace.broker.store.DamagedObjectException;
 import io.tailrace.broker.store.DecryptedRange;
 import io.tailrace.broker.store.EncryptedUpload;
 import io.tailrace.broker.store.ObjectStore;
-import io.tailrace.broker.store.ObjectVerifier;
 import io.tailrace.broker.store.StoreKey;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.RemoteSpan;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.zip.CRC32C;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +34,7 @@ final class ClusterFolder {
     private static final String MARKER = "store";
     private static final int MAX_MARKER_BYTES = 1_024;
     private static final int MAX_INDEX_BYTES = 4 << 20;
-    private static final int VERIFIED_BYTES_PER_REQUEST = 4 << 20;
+    private static final int BYTES_PER_REQUEST = 4 << 20;
 
     private final ObjectStore store;
     private final String root;
@@ -112,37 +114,79 @@ final class ClusterFolder {
 
     /** Downloads an uploaded object, and throws if it is damaged. */
     void verify(String name, ObjectIndex index, RemoteSpan.ObjectRef object) throws IOException {
-        if (secret.isPresent()) {
-            new ObjectVerifier(store, key(), unlimited -> {})
-                    .verify(path(name), content -> content, (long) object.recordBytes() + object.indexBytes());
-            return;
-        }
-        List<ObjectIndex.Block> blocks = index.blocks();
-        for (int from = 0, to = 1; from < blocks.size(); from = to++) {
-            int position = blocks.get(from).position();
-            while (to < blocks.size() && blocks.get(to).endPosition() - position <= VERIFIED_BYTES_PER_REQUEST) {
-                to++;
-            }
-            read(name, blocks.subList(from, to));
-        }
+        read(name, index.blocks(), (block, position, bytes) -> {});
         index(name, object.recordBytes(), object.indexBytes());
     }
 
-    /** Downloads adjacent blocks of an object in one request, verifies their checksums, and returns their bytes. */
-    byte[] read(String name, List<ObjectIndex.Block> blocks) throws IOException {
-        int position = blocks.getFirst().position();
-        int length = blocks.getLast().endPosition() - position;
-        byte[] bytes = read(name, position, length);
-        if (bytes.length < length) {
-            throw DamagedObjectException.incomplete(path(name));
-        }
-        for (ObjectIndex.Block block : blocks) {
-            if (ObjectIndex.crc(bytes, block.position() - position, block.bytes()) != block.crc()) {
-                throw new DamagedObjectException(
-                        "the object " + path(name) + " is damaged after byte " + block.position());
+    /** Receives the bytes of blocks. A block arrives in one part, unless it is a single large batch. */
+    @FunctionalInterface
+    interface BlockSink {
+        /**
+         * @param position of this part within its block
+         * @param bytes valid only during the call. The block's checksum is verified before its last part is passed
+         */
+        void accept(ObjectIndex.Block block, int position, ByteBuffer bytes);
+    }
+
+    /** Downloads adjacent blocks of an object through buffers of a fixed size, and verifies their checksums. */
+    void read(String name, List<ObjectIndex.Block> blocks, BlockSink sink) throws IOException {
+        int end = blocks.getLast().endPosition();
+        int start = blocks.getFirst().position();
+        byte[] part = new byte[Math.min(ObjectWriter.BLOCK_BYTES, end - start)];
+        try (InputStream in = secret.isPresent()
+                ? new DecryptedRange(store, key(), path(name), start, end - start)
+                : new PlainRange(name, start, end)) {
+            for (ObjectIndex.Block block : blocks) {
+                CRC32C crc = new CRC32C();
+                for (int done = 0; done < block.bytes(); ) {
+                    int length = Math.min(part.length, block.bytes() - done);
+                    if (in.readNBytes(part, 0, length) < length) {
+                        throw DamagedObjectException.incomplete(path(name));
+                    }
+                    crc.update(part, 0, length);
+                    if (done + length == block.bytes() && (int) crc.getValue() != block.crc()) {
+                        throw new DamagedObjectException(
+                                "the object " + path(name) + " is damaged after byte " + block.position());
+                    }
+                    sink.accept(block, done, ByteBuffer.wrap(part, 0, length));
+                    done += length;
+                }
             }
         }
-        return bytes;
+    }
+
+    /** A range of an unencrypted object. The stream ends with the range or with the object. */
+    private final class PlainRange extends InputStream {
+        private final String name;
+        private final int end;
+        private int position;
+        private InputStream response = InputStream.nullInputStream();
+
+        PlainRange(String name, int position, int end) {
+            this.name = name;
+            this.position = position;
+            this.end = end;
+        }
+
+        @Override
+        public int read() throws IOException {
+            return next().read();
+        }
+
+        @Override
+        public int read(byte[] into, int at, int length) throws IOException {
+            return next().read(into, at, length);
+        }
+
+        private InputStream next() throws IOException {
+            if (response.available() == 0 && position < end) {
+                response = InputStream.nullInputStream(); // frees the previous response during the request
+                byte[] bytes = ClusterFolder.this.read(name, position, Math.min(BYTES_PER_REQUEST, end - position));
+                position += bytes.length;
+                response = new ByteArrayInputStream(bytes);
+            }
+            return response;
+        }
     }
 
     /**

@@ -50,6 +50,10 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
         String name() {
             return object + "@" + block.position();
         }
+
+        boolean isLarge() {
+            return block.bytes() > ObjectWriter.BLOCK_BYTES;
+        }
     }
 
     private final TieringSettings settings;
@@ -116,7 +120,7 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
                 partition, () -> find(folder, log, offset, Long.MIN_VALUE).compose(found -> {
                     BlockLocation place = found.orElseThrow();
                     Future<RemoteBatches> batches =
-                            use(place, block -> block.open(place.index().aborted()));
+                            use(place, false, block -> block.open(place.index().aborted()));
                     long next = place.block().endOffset();
                     int count = Math.min(
                             MAX_READ_AHEAD_BLOCKS, 2 * sequences.getOrDefault(folder.name() + "@" + offset, 0));
@@ -185,7 +189,7 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
         return find(folder, log, offset, timestampMs)
                 .compose(found -> found.isEmpty()
                         ? Future.succeededFuture(Optional.empty())
-                        : use(found.get(), block -> block.search(timestampMs, offset))
+                        : use(found.get(), found.get().isLarge(), block -> block.search(timestampMs, offset))
                                 .compose(record -> record.isPresent()
                                         ? Future.succeededFuture(record)
                                         : search(
@@ -226,13 +230,15 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
     /**
      * Downloads the block unless it is cached, and then applies {@code work} to it. The work runs on a general worker
      * thread, so it cannot queue behind requests to a hanging store.
+     *
+     * @param isSerial true for work that holds a large batch on the heap; only one of those runs at a time
      */
-    private <T> Future<T> use(BlockLocation place, Function<CachedBlock, T> work) {
+    private <T> Future<T> use(BlockLocation place, boolean isSerial, Function<CachedBlock, T> work) {
         return blocks.get(place.name(), place.block().bytes(), () -> download(place.object(), List.of(place.block()))
                         .map(List::getFirst))
                 .compose(block -> {
                     block.file().retain();
-                    return context.executeBlocking(() -> work.apply(block), false)
+                    return context.executeBlocking(() -> work.apply(block), isSerial)
                             .andThen(done -> block.file().release());
                 });
     }
@@ -244,9 +250,9 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
                         throw new StorageException(
                                 Kind.NO_SPACE, settings.cacheDirectory() + " has no room for downloads");
                     }
-                    byte[] batches = folder.read(object, adjacent);
-                    status.downloaded(batches.length);
-                    return CachedBlock.write(disk, file, batches, adjacent);
+                    List<CachedBlock> cached = CachedBlock.download(folder, object, adjacent, disk, file);
+                    status.downloaded(adjacent.getLast().endPosition() - adjacent.getFirst().position());
+                    return cached;
                 })
                 .onFailure(cause -> {
                     if (cause instanceof StorageException it && it.kind() == Kind.NO_SPACE) {

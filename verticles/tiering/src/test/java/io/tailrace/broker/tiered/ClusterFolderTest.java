@@ -23,6 +23,7 @@ import io.tailrace.log.disk.RealDisk;
 import io.tailrace.log.disk.SharedFile;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.txn.AbortedTransaction;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -213,9 +214,12 @@ class ClusterFolderTest {
     }
 
     private byte[] read(RemoteSpan span) throws IOException {
-        return folder.read(
+        ByteArrayOutputStream all = new ByteArrayOutputStream();
+        folder.read(
                 logFolder.resolve(LogFolder.leaf(span)),
-                folder.index(logFolder, span).blocks());
+                folder.index(logFolder, span).blocks(),
+                (block, position, bytes) -> all.write(bytes.array(), 0, bytes.remaining()));
+        return all.toByteArray();
     }
 
     @Test
