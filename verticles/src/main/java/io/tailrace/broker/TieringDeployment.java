@@ -81,8 +81,8 @@ final class TieringDeployment implements CommandConfigsApi.Resource {
     }
 
     private List<String> problems(boolean withCauses) {
-        boolean lacksStore = rules.isEmpty()
-                && metadata.image().topics().values().stream().anyMatch(RemoteImage::isTiered);
+        boolean lacksStore =
+                rules.isEmpty() && metadata.image().topics().values().stream().anyMatch(RemoteImage::isTiered);
         return lacksStore
                 ? List.of("the cluster has tiered topics, which this node cannot serve without remote.storage.to")
                 : status.problems(withCauses);

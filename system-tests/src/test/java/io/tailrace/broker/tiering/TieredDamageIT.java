@@ -16,12 +16,14 @@ import io.tailrace.broker.backups.Backups;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -110,6 +112,128 @@ final class TieredDamageIT {
             node.restart();
             eventually(
                     () -> assertThat(offset(admin, EVENTS, OffsetSpec.latest())).isEqualTo(5));
+        }
+    }
+
+    @Test
+    void aNodeWithoutItsStoreSaysSo() throws Exception {
+        try (BrokerFixture node = start();
+                Admin admin = node.admin()) {
+            node.topic("events", 1, topicSettings());
+            write(node, EVENTS, 0, 4);
+            awaitLocalStart(admin, EVENTS, 3);
+        }
+        try (BrokerFixture node = BrokerFixture.start(dir.resolve("data"))) {
+            assertThat(Tiers.get(node, "readyz")).startsWith("ok, but").contains("remote.storage.to");
+            assertThat(Backups.command(node, "tiering", "status"))
+                    .contains("the cluster has tiered topics")
+                    .endsWith("exit 1");
+        }
+    }
+
+    @Test
+    void damageStaysInTheStatusAcrossRestartsUntilItIsRepaired() throws Exception {
+        String problem = "events-0: offsets 3 to 5 cannot be read from the remote store";
+        try (BrokerFixture node = start();
+                Admin admin = node.admin()) {
+            node.topic("events", 1, topicSettings());
+            write(node, EVENTS, 0, 10);
+            awaitLocalStart(admin, EVENTS, 9);
+            flipBit(object(6), 1_500);
+            try (KafkaConsumer<byte[], byte[]> consumer = node.consumer(EVENTS)) {
+                consumer.seek(EVENTS, 3);
+                eventually(() -> {
+                    assertThat(consumer.poll(Duration.ofMillis(100))).isEmpty();
+                    assertThat(Backups.command(node, "tiering", "status")).contains(problem);
+                    assertThat(dir.resolve("store")).isDirectoryRecursivelyContaining("glob:**/damaged/*.3-6");
+                });
+                consumer.seek(EVENTS, 6);
+                assertThat(BrokerFixture.poll(consumer, 4)).hasSize(4);
+            }
+            assertThat(Backups.command(node, "tiering", "status")).contains(problem);
+
+            node.restart();
+
+            eventually(() -> {
+                assertThat(Backups.command(node, "tiering", "status"))
+                        .contains(problem)
+                        .endsWith("exit 1");
+                assertThat(Tiers.get(node, "metrics")).contains("tailrace_remote_missing_objects 1");
+            });
+            flipBit(object(6), 1_500);
+            eventually(
+                    () -> assertThat(Backups.command(node, "tiering", "status")).endsWith("exit 0"));
+            assertThat(read(node, EVENTS)).isEqualTo(numbers(0, 10));
+        }
+    }
+
+    @Test
+    void aBackupPointsToTheDamagedStore() throws Exception {
+        try (BrokerFixture node = start();
+                Admin admin = node.admin()) {
+            node.topic("events", 1, topicSettings());
+            write(node, EVENTS, 0, 7);
+            awaitLocalStart(admin, EVENTS, 6);
+        }
+        flipBit(object(6), 1_500);
+        try (BrokerFixture node = start(new Backups(dir.resolve("backup")).settings())) {
+            eventually(() -> assertThat(Backups.command(node, "backup", "status"))
+                    .contains("at offset 3, which is in the remote store"));
+            assertThat(Backups.command(node, "tiering", "status")).containsPattern("offsets 3 to \\d .* is damaged");
+        }
+    }
+
+    @Test
+    void theScrubFindsDamageThatNobodyReads() throws Exception {
+        try (BrokerFixture node = start("remote.storage.sweep.interval.ms", "1000");
+                Admin admin = node.admin()) {
+            node.topic("events", 1, topicSettings());
+            write(node, EVENTS, 0, 7);
+            awaitLocalStart(admin, EVENTS, 6);
+            flipBit(object(6), 1_500);
+            node.restart();
+
+            eventually(() -> assertThat(Backups.command(node, "tiering", "status"))
+                    .containsPattern("events-0: offsets 3 to 5 cannot be read .* is damaged"));
+        }
+    }
+
+    @Test
+    void disksFromASnapshotDeleteNoNewerObject() throws Exception {
+        try (BrokerFixture node = start();
+                Admin admin = node.admin()) {
+            node.topic("events", 1, topicSettings());
+            write(node, EVENTS, 0, 4);
+            awaitLocalStart(admin, EVENTS, 3);
+        }
+        try (Stream<Path> files = Files.walk(dir.resolve("data"))) {
+            for (Path file : files.toList()) {
+                Files.copy(
+                        file,
+                        dir.resolve("snapshot").resolve(dir.resolve("data").relativize(file)));
+            }
+        }
+        try (BrokerFixture node = start();
+                Admin admin = node.admin()) {
+            write(node, EVENTS, 4, 13);
+            awaitLocalStart(admin, EVENTS, 12);
+        }
+        List<Path> uploaded = objects();
+        Files.move(dir.resolve("data"), dir.resolve("lost"));
+        Files.move(dir.resolve("snapshot"), dir.resolve("data"));
+
+        try (BrokerFixture node = start("remote.storage.sweep.interval.ms", "1000");
+                Admin admin = node.admin()) {
+            write(node, EVENTS, 4, 16);
+            awaitLocalStart(admin, EVENTS, 15);
+            write(node, EVENTS, 16, 19);
+            awaitLocalStart(admin, EVENTS, 18);
+
+            assertThat(objects()).containsAll(uploaded);
+            eventually(() -> assertThat(Backups.command(node, "tiering", "status"))
+                    .contains("the remote store is ahead of the cluster's metadata")
+                    .endsWith("exit 1"));
+            assertThat(read(node, EVENTS)).isEqualTo(numbers(0, 19));
         }
     }
 

@@ -107,21 +107,25 @@ final class TieredTransfersIT {
 
     @Test
     void aFullCacheIsNoFailureOfTheStore() throws Exception {
-        try (BrokerFixture node = start("remote.storage.cache.bytes", "1048576");
+        try (BrokerFixture node = start("remote.storage.cache.bytes", "4194304");
                 Admin admin = node.admin();
                 KafkaProducer<byte[], byte[]> producer = node.producer("enable.idempotence", "false")) {
-            node.topic("wide", 4, topicSettings("local.retention.ms", "1", TopicSettings.INTERNAL_SEGMENT_BYTES, "1000000"));
-            List<TopicPartition> partitions = IntStream.range(0, 4)
+            node.topic(
+                    "wide",
+                    8,
+                    topicSettings("local.retention.ms", "1", TopicSettings.INTERNAL_SEGMENT_BYTES, "1000000"));
+            List<TopicPartition> partitions = IntStream.range(0, 8)
                     .mapToObj(index -> new TopicPartition("wide", index))
                     .toList();
             partitions.forEach(
-                    it -> producer.send(new ProducerRecord<>("wide", it.partition(), null, new byte[600_000])));
+                    it -> producer.send(new ProducerRecord<>("wide", it.partition(), null, new byte[900_000])));
             partitions.forEach(it -> awaitLocalStart(admin, it, 1));
+            bucket.readDelayMs = 100;
 
             try (KafkaConsumer<byte[], byte[]> consumer = node.consumer(partitions.getFirst())) {
                 consumer.assign(partitions);
                 consumer.seekToBeginning(partitions);
-                assertThat(BrokerFixture.poll(consumer, 4)).hasSize(4);
+                assertThat(BrokerFixture.poll(consumer, 8)).hasSize(8);
             }
             assertThat(Tiers.get(node, "metrics")).contains("tailrace_remote_errors_total{operation=\"download\"} 0");
         }

@@ -67,6 +67,8 @@ public final class CommandException extends RuntimeException {
             case SECURITY_DISABLED ->
                 " Start the brokers with authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer.";
             case NON_EMPTY_GROUP, GROUP_SUBSCRIBED_TO_TOPIC -> " Stop its members first.";
+            case KAFKA_STORAGE_ERROR ->
+                " If the topic is tiered, the cause may be in the remote store; tailrace tiering status names it.";
             default -> "";
         };
     }

@@ -16,6 +16,7 @@ import io.tailrace.broker.backup.format.RestorePoint;
 import io.tailrace.broker.backup.format.Verification;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ImportState;
+import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.log.LogConfig;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -370,7 +371,13 @@ final class BackupRun {
             inherited.remove(key);
         }
         if (reached.error() != Errors.NONE) {
-            return Optional.of(key.topicPartition() + " cannot be read: " + reached.error());
+            boolean mayBeRemote = reached.error() == Errors.KAFKA_STORAGE_ERROR
+                    && cut.image().remote().log(key.topicId(), key.partition()) instanceof RemoteLog remote
+                    && copy.end() < remote.endOffset();
+            return Optional.of(key.topicPartition() + " cannot be read: " + reached.error()
+                    + (mayBeRemote
+                            ? " at offset " + copy.end() + ", which is in the remote store; see tailrace tiering status"
+                            : ""));
         }
         if (copy.end() != range.to()) {
             slow.add(key);

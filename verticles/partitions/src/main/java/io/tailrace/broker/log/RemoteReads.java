@@ -156,7 +156,8 @@ final class RemoteReads {
             found.recover(cause -> context.owner().timer(FETCH_WAIT_MS).transform(over -> Future.failedFuture(cause)))
                     .onComplete(result -> context.runOnContext(onShard -> {
                         if (result.succeeded()) {
-                            results.set(index, result.result().map(Lookups::result).orElse(fallback));
+                            results.set(
+                                    index, result.result().map(Lookups::result).orElse(fallback));
                         }
                         missing.clear(index);
                         if (missing.isEmpty()) {

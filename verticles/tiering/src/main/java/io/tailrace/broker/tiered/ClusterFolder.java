@@ -108,6 +108,27 @@ final class ClusterFolder {
         store.requireFolder(root);
     }
 
+    boolean exists(String name) throws IOException {
+        try {
+            store.read(path(name), 0, 1);
+            return true;
+        } catch (NoSuchFileException missing) {
+            return false;
+        }
+    }
+
+    /** Writes an object whose existence is all that it says, unless it exists. */
+    void writeNote(String name) throws IOException {
+        if (exists(name)) {
+            return;
+        }
+        store.delete(path(name + ".tmp")); // a crash may have left it in a directory
+        try (ObjectStore.Upload upload = store.create(path(name))) {
+            upload.write(new byte[] {'\n'}, 1);
+            upload.finish();
+        }
+    }
+
     ObjectStore.Upload upload(String name) throws IOException {
         return secret.isPresent() ? new EncryptedUpload(store, key(), path(name)) : store.create(path(name));
     }

@@ -12,7 +12,8 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maintains the cluster's folder in the remote store. Every node periodically checks that it can reach the folder. The
+ * Maintains the cluster's folder in the remote store. Every node periodically checks that it can reach the folder, and
+ * reads the problems that are noted there. The
  * active controller's node also creates it, and deletes the objects of topics that were deleted or are no longer
  * tiered.
  */
@@ -59,15 +60,23 @@ final class FolderMaintenance {
                 run(TieringStatus.Operation.CHECK, claim());
             }
         } else if (nowMs >= nextCheckMs) {
-            nextCheckMs = nowMs + CHECK_INTERVAL_MS;
+            nextCheckMs = nowMs + Math.min(CHECK_INTERVAL_MS, Math.max(RETRY_MS, settings.sweepIntervalMs()));
             run(
                     TieringStatus.Operation.CHECK,
-                    inStore(storeId, ClusterFolder::check)
+                    inStore(storeId, folder -> check(folder, image))
                             .onFailure(cause -> nextCheckMs = SteadyClock.nowMs() + RETRY_MS));
         } else if (isController && nowMs >= nextSweepMs) {
             nextSweepMs = nowMs + settings.sweepIntervalMs();
             run(TieringStatus.Operation.DELETE, sweep(storeId, image));
         }
+    }
+
+    private void check(ClusterFolder folder, ClusterImage image) throws IOException {
+        folder.check();
+        dependencies.status().setAhead(new StoreAhead(folder).isMarked());
+        new DamageNotes(folder)
+                .load(image, dependencies.nodeId())
+                .forEach(dependencies.status().health()::suspect);
     }
 
     private static boolean hasEndedLogs(RemoteImage before, RemoteImage now) {
@@ -93,8 +102,11 @@ final class FolderMaintenance {
     private Future<?> sweep(Uuid storeId, ClusterImage image) {
         return threads.run(storeId, folder -> {
                     folder.check();
-                    return new Sweep(folder, image).endedLogs();
+                    return new StoreAhead(folder).newestGeneration();
                 })
+                .compose(generation ->
+                        generation > image.version() ? markIfAhead(storeId, generation) : Future.succeededFuture())
+                .compose(checked -> threads.run(storeId, folder -> new Sweep(folder, image).endedLogs()))
                 .onComplete(found -> {
                     // Sweep again soon: the sweep has failed, or an upload in flight may have added an object to a
                     // folder that it deleted.
@@ -105,6 +117,17 @@ final class FolderMaintenance {
                         nextSweepMs = SteadyClock.nowMs() + delayMs;
                     }
                 });
+    }
+
+    /** The request changes nothing. Its response shows that this node has the current metadata. */
+    private Future<Void> markIfAhead(Uuid storeId, long generation) {
+        return dependencies
+                .submit(new ControllerRequest.ClaimRemoteStore(storeId))
+                .compose(current -> generation
+                                <= dependencies.metadata().image().version()
+                        ? Future.succeededFuture()
+                        : inStore(storeId, folder -> new StoreAhead(folder).mark())
+                                .onSuccess(marked -> dependencies.status().setAhead(true)));
     }
 
     private interface Action {

@@ -59,6 +59,8 @@ final class LedPartition {
 
     /** The kinds of steps that access the remote store. */
     enum Transfer {
+        /** The check whether the store is {@linkplain StoreAhead ahead}. It precedes the first upload and sweep. */
+        SURVEY,
         /** A short read that retention needs to delete objects. The upload rate does not apply to it. */
         SPLIT,
         SWEEP,
@@ -80,6 +82,7 @@ final class LedPartition {
     private long describedFrom;
     private boolean isBusy;
     private boolean isSweeping;
+    private boolean isSurveyed;
 
     // This and the following times are readings of SteadyClock.
     private long nextUploadMs = Long.MIN_VALUE;
@@ -209,6 +212,9 @@ final class LedPartition {
 
     private @Nullable Future<Void> start(Transfer kind) {
         TieringPlan plan = plan();
+        if (plan != null && kind == Transfer.SURVEY && !isSurveyed) {
+            return survey(plan);
+        }
         if (plan != null && kind == Transfer.SPLIT && isSplitDue(plan.remote())) {
             return split(plan.remote());
         }
@@ -272,6 +278,9 @@ final class LedPartition {
         if (!hasStore()) {
             return List.of();
         }
+        if (!isSurveyed) {
+            return SteadyClock.nowMs() >= nextUploadMs ? List.of(Transfer.SURVEY) : List.of();
+        }
         List<Transfer> due = new ArrayList<>(nextSweep());
         if (isSplitDue(plan.remote())) {
             due.add(Transfer.SPLIT);
@@ -291,7 +300,7 @@ final class LedPartition {
     }
 
     private boolean isSweepDue() {
-        return !isSweeping && SteadyClock.nowMs() >= nextSweepMs && hasStore() && remote() != null;
+        return isSurveyed && !isSweeping && SteadyClock.nowMs() >= nextSweepMs && remote() != null;
     }
 
     private List<RetainedSegment> dueSegments(TieringPlan plan) {
@@ -310,6 +319,43 @@ final class LedPartition {
         return SteadyClock.nowMs() >= nextUploadMs
                 && !plan.hasGap()
                 && !dueSegments(plan).isEmpty();
+    }
+
+    private Future<Void> survey(TieringPlan plan) {
+        RemoteLog remote = plan.remote();
+        LogFolder logFolder = LogFolder.of(key, remote);
+        return inStore(folder -> new StoreAhead(folder).hasLaterObjects(logFolder, remote, leaderEpoch))
+                .compose(seemsAhead -> seemsAhead ? markAhead(remote) : Future.succeededFuture())
+                .onSuccess(done -> {
+                    isSurveyed = true;
+                    dependencies.status().succeeded(TieringStatus.Operation.CHECK, key.topicPartition());
+                    dependencies.status().succeeded(TieringStatus.Operation.UPLOAD, key.topicPartition());
+                })
+                .onFailure(cause -> {
+                    nextUploadMs = SteadyClock.nowMs() + RETRY_MS;
+                    boolean delaysUpload = !dueSegments(plan).isEmpty();
+                    failed(delaysUpload ? TieringStatus.Operation.UPLOAD : TieringStatus.Operation.CHECK, cause);
+                });
+    }
+
+    /** The request changes nothing, but the controller refuses it if another leader has made the later uploads. */
+    private Future<Void> markAhead(RemoteLog remote) {
+        return change(new RemoteChange.Trim(remote.startOffset()))
+                .compose(current -> remote.equals(remote())
+                        ? inStore(folder -> {
+                            new StoreAhead(folder).mark();
+                            return true;
+                        })
+                        : Future.failedFuture(new IOException("the remote log has changed meanwhile")))
+                .onSuccess(marked -> {
+                    LOG.error(
+                            "{}: the folder {} has objects after offset {} that the metadata does not list",
+                            key.topicPartition(),
+                            LogFolder.of(key, remote).name(),
+                            remote.endOffset());
+                    dependencies.status().setAhead(true);
+                })
+                .mapEmpty();
     }
 
     /**
@@ -373,7 +419,8 @@ final class LedPartition {
                 .compose(add -> change(add).onSuccess(added -> {
                     lastProgressMs = SteadyClock.nowMs();
                     if (plan.isActive(segment) && add.object().endOffset() >= segment.endOffset()) {
-                        nextActiveUploadMs = lastProgressMs + services.settings().retentionCheckMs();
+                        nextActiveUploadMs =
+                                lastProgressMs + services.settings().retentionCheckMs();
                     }
                     dependencies.status().succeeded(TieringStatus.Operation.UPLOAD, key.topicPartition());
                     dependencies.status().uploaded(add.object().bytes());

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +44,7 @@ final class ObjectChecker {
     /** The partitions that have a check in flight. One at a time keeps two repairs of an object apart. */
     private final Set<PartitionKey> busy = new HashSet<>();
 
+    private final AtomicLong verifiedBytes = new AtomicLong();
     private boolean isRechecking;
 
     ObjectChecker(TieringSettings settings, TieringDependencies dependencies, StoreThreads threads) {
@@ -64,6 +66,11 @@ final class ObjectChecker {
                         .compose(next -> next > from
                                 ? confirm(key, next, toExclusive, isFull, objectsLeft - 1)
                                 : Future.succeededFuture(from));
+    }
+
+    /** Returns the size of all objects that checks have read completely. */
+    long verifiedBytes() {
+        return verifiedBytes.get();
     }
 
     /** Forgets the damage of deleted records, and checks the other damaged ranges when they are due. */
@@ -112,7 +119,8 @@ final class ObjectChecker {
                 .compose(found -> found.damage() == null
                         ? Future.succeededFuture(found)
                         : repair(key, log, found.object(), found.damage()))
-                .map(found -> record(key, log, found) ? found.object().span().endOffset() : offset)
+                .compose(found -> record(key, log, found)
+                        .map(found.damage() == null ? found.object().span().endOffset() : offset))
                 .onSuccess(next -> dependencies.status().succeeded(TieringStatus.Operation.CHECK, key.topicPartition()))
                 .onFailure(cause ->
                         dependencies.status().failed(TieringStatus.Operation.CHECK, key.topicPartition(), cause))
@@ -146,6 +154,7 @@ final class ObjectChecker {
             if (health.find(key, log.generation(), span.startOffset(), span.endOffset())
                             .isPresent()
                     || (isFull && !health.wasVerifiedSince(span, nowMs - settings.sweepIntervalMs()))) {
+                verifiedBytes.addAndGet(span.bytes());
                 folder.verify(logFolder.resolve(LogFolder.leaf(span)), index, span.object());
                 health.verified(span, nowMs);
             }
@@ -196,25 +205,38 @@ final class ObjectChecker {
         });
     }
 
-    /** Updates the known damage, and returns true if the object is good. */
-    private boolean record(PartitionKey key, RemoteLog log, Finding found) {
+    /** Updates the known damage, in memory and in the store. */
+    private Future<?> record(PartitionKey key, RemoteLog log, Finding found) {
         RemoteSpan span = found.object().span();
+        LogFolder logFolder = LogFolder.of(key, log);
+        Damage known = health.find(key, log.generation(), span.startOffset(), span.endOffset())
+                .orElse(null);
         if (found.damage() == null) {
             health.clear(key, log.generation(), span.startOffset(), span.endOffset());
-            return true;
+            return known == null
+                    ? Future.succeededFuture()
+                    : inStore(folder -> {
+                        new DamageNotes(folder).remove(logFolder, known.startOffset(), known.endOffset());
+                        return true;
+                    });
         }
         long nextCheckMs = SteadyClock.nowMs() + Math.min(settings.retentionCheckMs(), settings.sweepIntervalMs());
         Damage damage = Damage.of(key, log.generation(), span, found.damage(), nextCheckMs);
-        if (!damage.isObsolete(dependencies.metadata().image().remote())) {
-            boolean isNew = health.find(key, log.generation(), span.startOffset(), span.endOffset())
-                    .filter(known -> known.nextCheckMs() != Long.MIN_VALUE)
-                    .isEmpty();
-            if (isNew) {
-                LOG.error(damage.describe());
-            }
-            health.damaged(damage);
+        if (damage.isObsolete(dependencies.metadata().image().remote())) {
+            return Future.succeededFuture();
         }
-        return false;
+        if (known == null || known.nextCheckMs() == Long.MIN_VALUE) {
+            LOG.error(damage.describe());
+        }
+        health.damaged(damage);
+        return inStore(folder -> {
+            DamageNotes notes = new DamageNotes(folder);
+            notes.add(logFolder, span.startOffset(), span.endOffset());
+            if (known != null && (known.startOffset() != span.startOffset() || known.endOffset() != span.endOffset())) {
+                notes.remove(logFolder, known.startOffset(), known.endOffset());
+            }
+            return true;
+        });
     }
 
     private <T> Future<T> inStore(StoreThreads.Task<T> task) {

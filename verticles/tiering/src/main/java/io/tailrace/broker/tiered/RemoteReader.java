@@ -4,6 +4,7 @@ package io.tailrace.broker.tiered;
 import io.tailrace.broker.log.RemoteBatches;
 import io.tailrace.broker.log.RemoteStore;
 import io.tailrace.broker.store.DamagedObjectException;
+import io.tailrace.broker.store.Deadlines;
 import io.tailrace.broker.time.Metronome;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.RemoteLog;
@@ -91,7 +92,11 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
         threads = newThreads("tailrace-remote-download", THREADS);
         checkThreads = newThreads("tailrace-remote-check", ObjectChecker.THREADS);
         checker = new ObjectChecker(settings, dependencies, checkThreads);
-        tickId = Metronome.setPeriodic(vertx, TICK_MS, checker::tick);
+        RemoteScrub scrub = new RemoteScrub(settings, dependencies, checker);
+        tickId = Metronome.setPeriodic(vertx, TICK_MS, () -> {
+            checker.tick();
+            scrub.tick();
+        });
         return Future.succeededFuture();
     }
 
@@ -116,8 +121,8 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
     @Override
     public Future<RemoteBatches> read(PartitionKey partition, RemoteLog log, long offset) {
         LogFolder folder = LogFolder.of(partition, log);
-        return onContext(
-                partition, () -> find(folder, log, offset, Long.MIN_VALUE).compose(found -> {
+        return onContext(partition, () -> find(folder, log, offset, Long.MIN_VALUE)
+                .compose(found -> {
                     BlockLocation place = found.orElseThrow();
                     Future<RemoteBatches> batches =
                             use(place, false, block -> block.open(place.index().aborted()));
@@ -130,7 +135,18 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
                     }
                     readAhead(folder, log, next, Math.max(1, count));
                     return batches;
-                }));
+                })
+                .recover(cause -> cause instanceof DamagedObjectException
+                        ? suspect(partition, log, offset, cause)
+                        : Future.failedFuture(cause)));
+    }
+
+    /** Has {@link ObjectChecker} look at the object, which also finds its exact range. Fails with {@code cause}. */
+    private <T> Future<T> suspect(PartitionKey partition, RemoteLog log, long offset, Throwable cause) {
+        status.health()
+                .suspect(new ObjectHealth.Damage(
+                        partition, log.generation(), offset, offset + 1, 1, Deadlines.reason(cause), Long.MIN_VALUE));
+        return Future.failedFuture(cause);
     }
 
     /**
@@ -251,7 +267,8 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
                                 Kind.NO_SPACE, settings.cacheDirectory() + " has no room for downloads");
                     }
                     List<CachedBlock> cached = CachedBlock.download(folder, object, adjacent, disk, file);
-                    status.downloaded(adjacent.getLast().endPosition() - adjacent.getFirst().position());
+                    status.downloaded(adjacent.getLast().endPosition()
+                            - adjacent.getFirst().position());
                     return cached;
                 })
                 .onFailure(cause -> {

@@ -23,7 +23,8 @@ import java.util.stream.LongStream;
  * image can reference.
  *
  * <p>This is safe with an outdated image, so a former leader that still sweeps does no harm. Files whose names are not
- * in Tailrace's format are left alone. The methods do blocking I/O.
+ * in Tailrace's format are left alone. Nothing is deleted while the store is {@linkplain StoreAhead ahead}. The methods do
+ * blocking I/O.
  */
 record Sweep(ClusterFolder folder, ClusterImage image) {
     /** The maximum number of deletions after one listing. It keeps a step short, so that sweeps take turns. */
@@ -64,6 +65,9 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
 
     /** Deletes the folders of remote logs that the metadata no longer has, and returns how many it found. */
     int endedLogs() throws IOException {
+        if (new StoreAhead(folder).isMarked()) {
+            return 0;
+        }
         List<LogFolder> ended = new ArrayList<>();
         folder.list("", name -> LogFolder.parse(name).filter(this::hasEnded).ifPresent(ended::add));
         for (LogFolder log : ended) {
@@ -98,7 +102,7 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
      */
     Result log(PartitionKey partition) throws IOException {
         RemoteLog log = image.remote().log(partition.topicId(), partition.partition());
-        if (log == null) {
+        if (log == null || new StoreAhead(folder).isMarked()) {
             return new Result(true, List.of());
         }
         LogFolder logFolder = LogFolder.of(partition, log);

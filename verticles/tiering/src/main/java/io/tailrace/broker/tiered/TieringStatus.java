@@ -26,6 +26,10 @@ public final class TieringStatus {
      */
     private static final long PROBLEM_EXPIRY_MS = 120_000;
 
+    private static final String AHEAD =
+            "the remote store is ahead of the cluster's metadata, as after a return to older"
+                    + " disks. Nothing is deleted there until you remove the object \"" + StoreAhead.MARK + "\"";
+
     private static final int MAX_FAILURES = 1_000;
 
     /** The maximum number of offset ranges of each kind that the status lists. */
@@ -60,6 +64,7 @@ public final class TieringStatus {
 
     private volatile Map<String, Totals> topics = Map.of();
     private volatile List<String> gaps = List.of();
+    private boolean isAhead;
     private final ObjectHealth health = new ObjectHealth();
 
     ObjectHealth health() {
@@ -103,6 +108,9 @@ public final class TieringStatus {
                         + (withCauses ? ": " + last.getKey() + ": " + last.getValue().cause : ""));
             }
         });
+        if (isAhead) {
+            problems.add(AHEAD);
+        }
         List<ObjectHealth.Damage> damages = health.damages();
         if (!damages.isEmpty()) {
             problems.add("objects are missing from the remote store, or damaged: "
@@ -124,6 +132,13 @@ public final class TieringStatus {
         topics = byTopic;
         currentGaps.stream().filter(gap -> !gaps.contains(gap)).forEach(LOG::error);
         gaps = currentGaps;
+    }
+
+    synchronized void setAhead(boolean isMarked) {
+        if (isMarked && !isAhead) {
+            LOG.error(AHEAD);
+        }
+        isAhead = isMarked;
     }
 
     synchronized void succeeded(Operation operation, Object subject) {

@@ -33,6 +33,7 @@ public final class TieringVerticle extends VerticleBase {
     private static final Logger LOG = LoggerFactory.getLogger(TieringVerticle.class);
     private static final long TICK_MS = 2_000;
     private static final int MAX_UPLOADS = 4;
+    private static final int MAX_SURVEYS = 4;
     private static final int MAX_SPLITS = 2;
     private static final int MAX_SWEEPS = 2;
     private static final int MAX_PREPARATIONS = 16;
@@ -44,6 +45,8 @@ public final class TieringVerticle extends VerticleBase {
 
     // Each kind has its own queue. Uploads that wait for the rate limit then keep no expired objects alive, and slow
     // deletions delay no uploads.
+    private final TaskQueue<LedPartition> surveys =
+            new TaskQueue<>(MAX_SURVEYS, partition -> transfer(partition, Transfer.SURVEY));
     private final TaskQueue<LedPartition> splits =
             new TaskQueue<>(MAX_SPLITS, partition -> transfer(partition, Transfer.SPLIT));
     private final TaskQueue<LedPartition> sweeps =
@@ -72,7 +75,7 @@ public final class TieringVerticle extends VerticleBase {
         StoreThreads threads = new StoreThreads(
                 vertx,
                 "tailrace-remote-upload",
-                MAX_UPLOADS + MAX_SPLITS + MAX_SWEEPS + 1,
+                MAX_UPLOADS + MAX_SURVEYS + MAX_SPLITS + MAX_SWEEPS + 1,
                 dependencies.stores().get(),
                 settings.secret());
         services = new LedPartition.Services(settings, dependencies, threads, budget);
@@ -128,6 +131,7 @@ public final class TieringVerticle extends VerticleBase {
         }
         before.values().forEach(preparations::remove);
         before.values().forEach(uploads::remove);
+        before.values().forEach(surveys::remove);
         before.values().forEach(splits::remove);
         before.values().forEach(sweeps::remove);
         led.values().forEach(preparations::add);
@@ -147,11 +151,14 @@ public final class TieringVerticle extends VerticleBase {
     private Future<?> prepare(LedPartition partition) {
         return isStopped
                 ? Future.succeededFuture()
-                : partition.prepare().onSuccess(due -> due.forEach(kind -> queue(kind).add(partition)));
+                : partition
+                        .prepare()
+                        .onSuccess(due -> due.forEach(kind -> queue(kind).add(partition)));
     }
 
     private TaskQueue<LedPartition> queue(Transfer kind) {
         return switch (kind) {
+            case SURVEY -> surveys;
             case SPLIT -> splits;
             case SWEEP -> sweeps;
             case UPLOAD -> uploads;

@@ -332,6 +332,26 @@ class ClusterFolderTest {
         assertThat(files()).isEmpty();
     }
 
+    @Test
+    void oneFailedUploadIsNoSignOfALaterState() throws IOException {
+        StoreAhead ahead = new StoreAhead(folder);
+        RemoteLog known = log;
+        RemoteChange.Add first = upload(LEADER_EPOCH, 1);
+        upload(LEADER_EPOCH - 1, 2);
+        assertThat(ahead.hasLaterObjects(logFolder, known, LEADER_EPOCH)).isFalse();
+        assertThat(ahead.hasLaterObjects(logFolder, known, LEADER_EPOCH - 1)).isTrue();
+
+        log = log.append(first.object(), first.lastEpoch());
+        upload(LEADER_EPOCH, 3);
+        assertThat(ahead.hasLaterObjects(logFolder, known, LEADER_EPOCH)).isTrue();
+        assertThat(ahead.newestGeneration()).isEqualTo(log.generation());
+
+        ahead.mark();
+        assertThat(new Sweep(folder, image(false)).endedLogs()).isZero();
+        new Sweep(folder, image(true)).log(KEY);
+        assertThat(files()).hasSize(3);
+    }
+
     /** Redpanda's issue 15171: an interrupted deletion is completed. */
     @Test
     void aLogIsDeletedOnlyByAnImageThatHasSeenItsEnd() throws IOException {
