@@ -34,27 +34,18 @@ public final class KafkaProperties {
      * Kafka properties that this client ignores, and that cause a warning if they are set. Each is mapped to the values
      * that need no warning, because the client behaves that way anyway.
      */
-    private static final Map<String, List<String>> WITHOUT_EFFECT = Map.of(
-            "partitioner.class",
-            List.of(),
-            "interceptor.classes",
-            List.of(),
-            "isolation.level",
-            List.of("read_committed"),
-            "session.timeout.ms",
-            List.of(),
-            "max.poll.interval.ms",
-            List.of(),
-            "heartbeat.interval.ms",
-            List.of(),
-            "partition.assignment.strategy",
-            List.of(),
-            "acks",
-            List.of("all", "-1"),
-            "enable.idempotence",
-            List.of("true"),
-            "enable.auto.commit",
-            List.of("false"));
+    private static final Map<String, List<String>> WITHOUT_EFFECT = Map.ofEntries(
+            Map.entry("config.providers", List.of()),
+            Map.entry("partitioner.class", List.of()),
+            Map.entry("interceptor.classes", List.of()),
+            Map.entry("isolation.level", List.of("read_committed")),
+            Map.entry("session.timeout.ms", List.of()),
+            Map.entry("max.poll.interval.ms", List.of()),
+            Map.entry("heartbeat.interval.ms", List.of()),
+            Map.entry("partition.assignment.strategy", List.of()),
+            Map.entry("acks", List.of("all", "-1")),
+            Map.entry("enable.idempotence", List.of("true")),
+            Map.entry("enable.auto.commit", List.of("false")));
 
     private final Map<String, Object> all;
 
