@@ -54,7 +54,7 @@ final class LogState {
     private @Nullable LoadedLog loaded;
     private @Nullable LeaderEpochs epochsAtReload;
     private @Nullable ProducerStates producersAtReload;
-    private @Nullable UnloadedLog resting;
+    private @Nullable UnloadedLog unloaded;
     private boolean isListed;
     private long usedAtMs;
     private @Nullable CrashRecovery recovery;
@@ -137,7 +137,7 @@ final class LogState {
     }
 
     long logStartOffset() {
-        settle();
+        recoverIfNeeded();
         return logStartOffset;
     }
 
@@ -156,7 +156,7 @@ final class LogState {
 
     /** Returns the exclusive end offset of the written batches. */
     long logEndOffset() {
-        settle();
+        recoverIfNeeded();
         return logEndOffset;
     }
 
@@ -164,7 +164,7 @@ final class LogState {
      * Returns the offset for the next append: the end of the written batches plus those that are staged for writing.
      */
     long nextOffset() {
-        settle();
+        recoverIfNeeded();
         return nextOffset;
     }
 
@@ -180,7 +180,7 @@ final class LogState {
     }
 
     long sizeBytes() {
-        settle();
+        recoverIfNeeded();
         return sizeBytes;
     }
 
@@ -215,7 +215,7 @@ final class LogState {
     }
 
     /** Runs the log's crash recovery if it is still pending. A failure is not thrown: the log goes offline, and its next use reports that. */
-    void settle() {
+    void recoverIfNeeded() {
         if (recovery != null && fault() == null) {
             try {
                 loaded();
@@ -234,13 +234,13 @@ final class LogState {
 
     /** Returns the epochs and producers that stay in memory while the log is unloaded, or null if it is not. */
     @Nullable
-    UnloadedLog resting() {
-        return resting;
+    UnloadedLog unloaded() {
+        return unloaded;
     }
 
     /** Initializes a new log, which has no files to load. */
     void beginEmpty() {
-        resting = UnloadedLog.empty();
+        unloaded = UnloadedLog.empty();
     }
 
     /** Records that a client or replica has read or written the log, which delays its unloading. Housekeeping must not call this. */
@@ -263,7 +263,7 @@ final class LogState {
     }
 
     private LoadedLog load() {
-        UnloadedLog known = resting;
+        UnloadedLog known = unloaded;
         LoadedLog found = known == null ? open() : resume(known);
         if (!isListed) {
             isListed = true;
@@ -286,7 +286,7 @@ final class LogState {
                         forgottenUpTo,
                         tickets.unsynced());
         loaded = found;
-        resting = null;
+        unloaded = null;
         return found;
     }
 
@@ -352,7 +352,7 @@ final class LogState {
      *
      * @return false if the log is busy and stays loaded
      */
-    boolean rest() {
+    boolean unloadIfIdle() {
         LoadedLog known = loaded;
         if (known != null && !canUnload(known)) {
             return false;
@@ -362,7 +362,7 @@ final class LogState {
             UnloadedLog left = UnloadedLog.of(known.epochs(), known.producers());
             firstSegmentMs = known.segments().first().maxTimestampMs();
             unload();
-            resting = left;
+            unloaded = left;
             countProducers();
             files.rest();
             // discard the cached retention time, because the log may have been written since it was computed
@@ -410,7 +410,7 @@ final class LogState {
 
     /** Closes the segments and drops all loaded state. The next use reloads the log. */
     void unload() {
-        resting = null;
+        unloaded = null;
         LoadedLog known = loaded;
         if (known != null) {
             cleaning.revokeClaim();
@@ -427,7 +427,7 @@ final class LogState {
         if (loaded != null) {
             producerCount = loaded.producers().size();
         } else {
-            producerCount = resting == null ? 0 : resting.lastWriteMs().length;
+            producerCount = unloaded == null ? 0 : unloaded.lastWriteMs().length;
         }
         if (producerCount != before) {
             shard.producers().update(this, before, producerCount);
@@ -439,11 +439,11 @@ final class LogState {
         if (loaded != null) {
             return loaded.producers().evictableWritesMs();
         }
-        return resting == null ? LongStream.empty() : LongStream.of(resting.lastWriteMs());
+        return unloaded == null ? LongStream.empty() : LongStream.of(unloaded.lastWriteMs());
     }
 
     void evictProducers(Eviction eviction) {
-        UnloadedLog known = resting;
+        UnloadedLog known = unloaded;
         if (loaded != null) {
             loaded.producers().evict(eviction);
         } else if (known != null && evictableWritesMs().anyMatch(ms -> ms <= eviction.cutoffMs())) {
@@ -451,7 +451,7 @@ final class LogState {
                     shard.config().producers(), logEndOffset, forgottenUpTo, shard.timestamp(shard.nowMs()));
             producers.evict(eviction);
             forgottenUpTo = producers.forgottenUpTo();
-            resting = UnloadedLog.of(known.epochs(), producers);
+            unloaded = UnloadedLog.of(known.epochs(), producers);
         }
         countProducers();
     }

@@ -162,9 +162,9 @@ final class LogTickets {
                 shard.unsynced().add(state.log());
             }
         }
-        UnloadedLog resting = state.resting();
-        if (resting != null && state.fault() == null && syncs.isChanged()) {
-            files.writeSnapshot(state.logEndOffset(), resting.producers());
+        UnloadedLog unloaded = state.unloaded();
+        if (unloaded != null && state.fault() == null && syncs.isChanged()) {
+            files.writeSnapshot(state.logEndOffset(), unloaded.producers());
             files.removeOldSnapshots();
         }
     }

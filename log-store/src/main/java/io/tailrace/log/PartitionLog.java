@@ -235,11 +235,11 @@ public final class PartitionLog {
             throw cause;
         }
         LoadedLog inMemory = state.inMemory();
-        UnloadedLog resting = state.resting();
+        UnloadedLog unloaded = state.unloaded();
         if (inMemory != null) {
             staging.assignEpoch(inMemory.epochs(), leaderEpoch, nextOffset());
-        } else if (resting != null) {
-            staging.assignEpoch(resting.epochs(), leaderEpoch, nextOffset());
+        } else if (unloaded != null) {
+            staging.assignEpoch(unloaded.epochs(), leaderEpoch, nextOffset());
         } else {
             epochWhenLoaded = leaderEpoch;
         }
@@ -271,8 +271,8 @@ public final class PartitionLog {
 
     /** Returns the leader epoch history. It does not reload a log that was unloaded as idle, because every fetch needs the epochs. */
     private LeaderEpochs epochs() {
-        UnloadedLog resting = state.resting();
-        return resting == null || state.fault() != null ? state.loaded().epochs() : resting.epochs();
+        UnloadedLog unloaded = state.unloaded();
+        return unloaded == null || state.fault() != null ? state.loaded().epochs() : unloaded.epochs();
     }
 
     /**
@@ -392,7 +392,7 @@ public final class PartitionLog {
 
     /** Returns the limit for read_committed: the first offset of the oldest open transaction, or the high watermark. */
     public long lastStableOffset(long highWatermark) {
-        if (state.resting() != null) {
+        if (state.unloaded() != null) {
             return highWatermark; // an unloaded log has no open transaction
         }
         // use the producer state in memory if there is one, which works even if the log is offline

@@ -127,7 +127,7 @@ public final class ShardLog implements AutoCloseable {
     public boolean recoverNext(Consumer<LogFailure> failed) {
         PartitionLog log = state.unrecovered().poll();
         if (log != null && log.state().isUnrecovered()) {
-            log.state().settle();
+            log.state().recoverIfNeeded();
         }
         StorageException fault = log == null ? null : log.fault();
         if (log != null && fault != null) {
@@ -162,7 +162,7 @@ public final class ShardLog implements AutoCloseable {
                         partition + " is here with topic id " + known.topicId() + ", not " + topicId);
             }
             known.updateConfig(config);
-            known.state().settle();
+            known.state().recoverIfNeeded();
             if (known.awaitsSpace()) {
                 throw new StorageException(Kind.NO_SPACE, "the disk has no space to recover " + partition);
             }
@@ -424,11 +424,11 @@ public final class ShardLog implements AutoCloseable {
     public void restIdle(long nowMs, Consumer<PartitionLog> rested) {
         state.updateTime(nowMs);
         state.inMemory().sweep(nowMs, logs.size(), log -> {
-            boolean rests = log.rest();
-            if (rests) {
+            boolean isUnloaded = log.unloadIfIdle();
+            if (isUnloaded) {
                 rested.accept(log.log());
             }
-            return rests;
+            return isUnloaded;
         });
     }
 

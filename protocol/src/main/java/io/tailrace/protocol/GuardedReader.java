@@ -17,9 +17,9 @@ import org.apache.kafka.common.protocol.Readable;
  * buffer can be released as soon as it is parsed.
  *
  * <p>A {@link Meter} reserves memory for the objects, {@value #SLAB_READS} reads at a time. If it refuses, reading
- * fails with a {@link NoRoomException}, and a new reader may read the frame again from its start.
+ * fails with a {@link HeapBudgetException}, and a new reader may read the frame again from its start.
  *
- * <p>Not thread-safe. Every method may throw a {@link MalformedFrameException}, a {@link NoRoomException}, or a runtime
+ * <p>Not thread-safe. Every method may throw a {@link MalformedFrameException}, a {@link HeapBudgetException}, or a runtime
  * exception of kafka-clients or {@link ByteBuffer}. {@link RequestBody} converts the latter to the first.
  */
 public final class GuardedReader implements Readable {
@@ -165,7 +165,7 @@ public final class GuardedReader implements Readable {
             throw new MalformedFrameException("too many elements for one frame");
         }
         if (!meter.grants(slab)) {
-            throw new NoRoomException();
+            throw new HeapBudgetException();
         }
         readsGranted += slab;
         grantLeft = slab;

@@ -12,12 +12,12 @@ public final class RequestBody {
      * Reads the body of a request whose version kafka-clients supports. Trailing bytes are ignored, as in Kafka.
      *
      * @throws MalformedFrameException if the bytes are invalid
-     * @throws NoRoomException if the reader's meter refuses memory
+     * @throws HeapBudgetException if the reader's meter refuses memory
      */
     public static AbstractRequest read(RequestHead head, GuardedReader frame) {
         try {
             return AbstractRequest.parseRequest(head.api(), head.version(), frame).request;
-        } catch (MalformedFrameException | NoRoomException e) {
+        } catch (MalformedFrameException | HeapBudgetException e) {
             throw e;
         } catch (RuntimeException e) {
             // The readers throw arbitrary exceptions for invalid bytes, and none of them has more details.

@@ -8,8 +8,8 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.concurrent.ScheduledFuture;
 import io.tailrace.broker.net.ReadPauses.Reason;
 import io.tailrace.broker.request.Responses;
+import io.tailrace.protocol.HeapBudgetException;
 import io.tailrace.protocol.MalformedFrameException;
-import io.tailrace.protocol.NoRoomException;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.internal.ContextInternal;
@@ -315,7 +315,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         InFlightRequest request;
         try {
             request = dispatcher.read(frame, here.state());
-        } catch (NoRoomException e) {
+        } catch (HeapBudgetException e) {
             waiting = frame;
             gate.set(Reason.HEAP, true);
             heap.await(() ->

@@ -2,8 +2,8 @@
 package io.tailrace.broker.net;
 
 import io.tailrace.protocol.GuardedReader;
+import io.tailrace.protocol.HeapBudgetException;
 import io.tailrace.protocol.MalformedFrameException;
-import io.tailrace.protocol.NoRoomException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 
@@ -71,14 +71,14 @@ final class HeapShare implements GuardedReader.Meter {
     /**
      * Begins a request.
      *
-     * @throws NoRoomException if the heap that its last attempt needed is still not free
+     * @throws HeapBudgetException if the heap that its last attempt needed is still not free
      */
     void begin() {
         neededBytes = REQUEST_BYTES;
         takenBytes = 0;
         granted = 0;
         if (overdrawn || (wantedBytes > 0 && !covers(wantedBytes))) {
-            throw new NoRoomException();
+            throw new HeapBudgetException();
         }
     }
 
@@ -112,11 +112,11 @@ final class HeapShare implements GuardedReader.Meter {
     /**
      * Reserves heap for a response whose size is not proportional to its request.
      *
-     * @throws NoRoomException if that heap is not free now
+     * @throws HeapBudgetException if that heap is not free now
      */
     void payAnswer(long bytes) {
         if (!need(bytes)) {
-            throw new NoRoomException();
+            throw new HeapBudgetException();
         }
     }
 

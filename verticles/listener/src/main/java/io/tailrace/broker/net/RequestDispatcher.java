@@ -7,8 +7,8 @@ import io.tailrace.broker.request.ApiVersionsApi;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.protocol.FrameLimits;
 import io.tailrace.protocol.GuardedReader;
+import io.tailrace.protocol.HeapBudgetException;
 import io.tailrace.protocol.MalformedFrameException;
-import io.tailrace.protocol.NoRoomException;
 import io.tailrace.protocol.RequestBody;
 import io.tailrace.protocol.RequestHead;
 import io.tailrace.protocol.time.SteadyClock;
@@ -61,7 +61,7 @@ final class RequestDispatcher {
      * Parses a request and reserves heap for it and its response. The result retains {@code frame} if it needs it.
      * ApiVersions of an unknown version is not parsed, and must be answered with {@link #refusal()}.
      *
-     * @throws NoRoomException if there is not enough heap now; nothing was reserved, and the frame may be read again
+     * @throws HeapBudgetException if there is not enough heap now; nothing was reserved, and the frame may be read again
      * @throws MalformedFrameException if the frame is unreadable, its API is not served or its version does not exist.
      *     As in Kafka, the connection closes: the client ignored ApiVersions and could not read any response
      */
@@ -69,7 +69,7 @@ final class RequestDispatcher {
         heap.begin();
         try {
             return connection.awaitsBareToken() ? bareToken(frame, connection) : parse(frame, connection);
-        } catch (MalformedFrameException | NoRoomException e) {
+        } catch (MalformedFrameException | HeapBudgetException e) {
             heap.cancel();
             throw e;
         }

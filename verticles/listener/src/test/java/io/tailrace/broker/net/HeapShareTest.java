@@ -4,7 +4,7 @@ package io.tailrace.broker.net;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tailrace.protocol.NoRoomException;
+import io.tailrace.protocol.HeapBudgetException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -36,7 +36,7 @@ final class HeapShareTest {
         one.begin();
         one.payAnswer(20 * MIB);
         two.begin();
-        assertThatThrownBy(() -> two.payAnswer(7 * MIB)).isInstanceOf(NoRoomException.class);
+        assertThatThrownBy(() -> two.payAnswer(7 * MIB)).isInstanceOf(HeapBudgetException.class);
         two.cancel();
 
         assertThat(heap.usedBytes()).isLessThan(21 * MIB);
@@ -48,7 +48,7 @@ final class HeapShareTest {
         one.payAnswer(20 * MIB);
         long taken = one.handOver(0, 20 * MIB);
 
-        assertThatThrownBy(one::begin).isInstanceOf(NoRoomException.class);
+        assertThatThrownBy(one::begin).isInstanceOf(HeapBudgetException.class);
         one.settle(taken);
         one.begin();
     }
@@ -71,7 +71,7 @@ final class HeapShareTest {
         one.payAnswer(20 * MIB);
         long taken = one.handOver(0, 20 * MIB);
         two.begin();
-        assertThatThrownBy(() -> two.payAnswer(3 * MIB)).isInstanceOf(NoRoomException.class);
+        assertThatThrownBy(() -> two.payAnswer(3 * MIB)).isInstanceOf(HeapBudgetException.class);
         two.cancel();
         two.await(() -> woken.add("two"));
         assertThat(woken).isEmpty();

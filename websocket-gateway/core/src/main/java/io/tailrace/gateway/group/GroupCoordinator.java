@@ -67,7 +67,7 @@ public final class GroupCoordinator {
                 .otherwise(lost -> new MemberEvent.Refused(Errors.COORDINATOR_NOT_AVAILABLE));
     }
 
-    /** Sends a heartbeat. The result is {@link MemberEvent.Beaten} or {@link MemberEvent.Refused}; it never fails. */
+    /** Sends a heartbeat. The result is {@link MemberEvent.HeartbeatSucceeded} or {@link MemberEvent.Refused}; it never fails. */
     Future<MemberEvent> beat(int epoch, @Nullable Set<Integer> owned) {
         ConsumerGroupHeartbeatRequestData request = new ConsumerGroupHeartbeatRequestData()
                 .setGroupId(membership.group())
@@ -87,11 +87,11 @@ public final class GroupCoordinator {
                     .setTopicPartitions(List.of());
         }
         return apis.ask(visitor, HEARTBEAT_VERSION, request, ConsumerGroupHeartbeatResponseData.class)
-                .map(this::beaten)
+                .map(this::heartbeatResult)
                 .otherwise(lost -> new MemberEvent.Refused(Errors.COORDINATOR_NOT_AVAILABLE));
     }
 
-    private MemberEvent beaten(ConsumerGroupHeartbeatResponseData response) {
+    private MemberEvent heartbeatResult(ConsumerGroupHeartbeatResponseData response) {
         Errors error = Errors.forCode(response.errorCode());
         if (error != Errors.NONE) {
             return new MemberEvent.Refused(error);
@@ -106,7 +106,7 @@ public final class GroupCoordinator {
                 }
             }
         }
-        return new MemberEvent.Beaten(response.memberEpoch(), response.heartbeatIntervalMs(), assigned);
+        return new MemberEvent.HeartbeatSucceeded(response.memberEpoch(), response.heartbeatIntervalMs(), assigned);
     }
 
     /** Leaves the group. If the request is lost, the session timeout removes the member. Never fails. */

@@ -20,7 +20,7 @@ public sealed interface MemberEffect {
     record FindLater(int attempt) implements MemberEffect {}
 
     /**
-     * Send a heartbeat; the result is {@link MemberEvent.Beaten} or {@link MemberEvent.Refused}.
+     * Send a heartbeat; the result is {@link MemberEvent.HeartbeatSucceeded} or {@link MemberEvent.Refused}.
      *
      * @param epoch 0 to join
      * @param owned the member's partitions; null if the coordinator already knows them

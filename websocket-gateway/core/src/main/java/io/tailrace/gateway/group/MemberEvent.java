@@ -19,7 +19,7 @@ public sealed interface MemberEvent {
      *
      * @param assigned the member's whole assignment; null if it has not changed
      */
-    record Beaten(int epoch, long intervalMs, @Nullable Set<Integer> assigned) implements MemberEvent {}
+    record HeartbeatSucceeded(int epoch, long intervalMs, @Nullable Set<Integer> assigned) implements MemberEvent {}
 
     /** The coordinator lookup has failed, or the coordinator has rejected a heartbeat. */
     record Refused(Errors error) implements MemberEvent {}

@@ -14,10 +14,10 @@ import org.apache.kafka.common.protocol.Errors;
  * revoked ones.
  *
  * <pre>
- *  FINDING ──Found──► JOINING ──Beaten──► MEMBER ──Closed──► left
- *     ▲                  ▲                  │
- *     │                  └── fenced, unknown┤
- *     └── no coordinator, or another ───────┘
+ *  FINDING ──Found──► JOINING ──HeartbeatSucceeded──► MEMBER ──Closed──► left
+ *     ▲                  ▲                              │
+ *     │                  └── fenced, unknown ───────────┤
+ *     └── no coordinator, or another ───────────────────┘
  * </pre>
  *
  * <p><b>Revocation.</b> The coordinator reassigns a partition only after the member reports that it has released it. The member
@@ -74,7 +74,7 @@ public final class MemberMachine implements Machine<MemberEvent, MemberEffect> {
         switch (event) {
             case MemberEvent.Started it -> effects.add(new MemberEffect.Find());
             case MemberEvent.Found it -> onFound();
-            case MemberEvent.Beaten it -> onBeaten(it);
+            case MemberEvent.HeartbeatSucceeded it -> onHeartbeatSucceeded(it);
             case MemberEvent.Refused it -> onRefused(it.error());
             case MemberEvent.BeatDue it -> beat(false);
             case MemberEvent.FindDue it -> effects.add(new MemberEffect.Find());
@@ -111,18 +111,18 @@ public final class MemberMachine implements Machine<MemberEvent, MemberEffect> {
         effects.add(new MemberEffect.Beat(phase == Phase.JOINING ? 0 : epoch, whole ? Set.copyOf(owned) : null));
     }
 
-    private void onBeaten(MemberEvent.Beaten beaten) {
+    private void onHeartbeatSucceeded(MemberEvent.HeartbeatSucceeded heartbeat) {
         beating = false;
         failures = 0;
-        epoch = beaten.epoch();
+        epoch = heartbeat.epoch();
         phase = Phase.MEMBER;
         if (!opened) {
             opened = true;
             effects.add(new MemberEffect.Opened());
         }
         boolean changed = false;
-        if (beaten.assigned() != null) {
-            target = Set.copyOf(beaten.assigned());
+        if (heartbeat.assigned() != null) {
+            target = Set.copyOf(heartbeat.assigned());
             changed = reconcile();
         }
         boolean again = beatAgain;
@@ -130,7 +130,7 @@ public final class MemberMachine implements Machine<MemberEvent, MemberEffect> {
         if (again || changed) {
             beat(true);
         } else {
-            effects.add(new MemberEffect.BeatLater(beaten.intervalMs()));
+            effects.add(new MemberEffect.BeatLater(heartbeat.intervalMs()));
         }
     }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.http;
 
-import io.tailrace.protocol.NoRoomException;
+import io.tailrace.protocol.HeapBudgetException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.internal.ContextInternal;
@@ -115,7 +115,7 @@ public final class HttpMemory {
                 .onFailure(ctx::fail);
     }
 
-    /** Reserves memory. Completes on the context when it is available, or fails with {@link NoRoomException} after a timeout. */
+    /** Reserves memory. Completes on the context when it is available, or fails with {@link HeapBudgetException} after a timeout. */
     public Future<Share> take(ContextInternal context, long bytes) {
         Promise<Share> granted = context.promise();
         synchronized (this) {
@@ -123,7 +123,7 @@ public final class HttpMemory {
         }
         grant();
         if (!granted.future().isComplete()) {
-            long timer = context.owner().setTimer(timeoutMs, late -> granted.tryFail(new NoRoomException()));
+            long timer = context.owner().setTimer(timeoutMs, late -> granted.tryFail(new HeapBudgetException()));
             granted.future().onComplete(any -> context.owner().cancelTimer(timer));
         }
         return granted.future();

@@ -4,7 +4,7 @@ package io.tailrace.gateway.http;
 import io.tailrace.gateway.kafka.AdminException;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.wire.BadFrameException;
-import io.tailrace.protocol.NoRoomException;
+import io.tailrace.protocol.HeapBudgetException;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.Router;
@@ -60,7 +60,7 @@ public final class Refusals {
                     ctx.response(),
                     refused.httpStatus(),
                     Answers.error(refused.code(), refused.retriable(), String.valueOf(refused.getMessage())));
-        } else if (failure instanceof NoRoomException) {
+        } else if (failure instanceof HeapBudgetException) {
             ctx.response().putHeader("retry-after", "1");
             respond(ctx, ErrorCode.UNAVAILABLE, "other requests take the memory for responses; try again in a moment");
         } else {

@@ -11,7 +11,7 @@ import io.tailrace.gateway.log.Revocations;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.gateway.wire.Jwt;
-import io.tailrace.gateway.wire.TokenWish;
+import io.tailrace.gateway.wire.TokenRequest;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
@@ -47,9 +47,9 @@ public record TokensResource(Access access, Revocations revocations) {
     }
 
     private void create(RoutingContext ctx, Visitor maker) {
-        TokenWish wish = TokenWish.parse(Body.text(ctx));
+        TokenRequest request = TokenRequest.parse(Body.text(ctx));
         String own = maker.principal().getName();
-        String user = wish.user().orElse(own);
+        String user = request.user().orElse(own);
         String named = new KafkaPrincipal(KafkaPrincipal.USER_TYPE, user).toString();
         if (!user.equals(own) && !maker.may(AclOperation.CREATE_TOKENS, ResourceType.USER, named)) {
             Answers.refuse(
@@ -60,8 +60,9 @@ public record TokensResource(Access access, Revocations revocations) {
             return;
         }
         long nowMs = System.currentTimeMillis();
-        long untilMs = nowMs + TimeUnit.SECONDS.toMillis(wish.seconds());
-        Token made = new Token(own, user, wish.name(), nowMs, untilMs, wish.grants(), wish.data(), wish.rate());
+        long untilMs = nowMs + TimeUnit.SECONDS.toMillis(request.seconds());
+        Token made =
+                new Token(own, user, request.name(), nowMs, untilMs, request.grants(), request.data(), request.rate());
         Optional<String> token = made.hasFirstFormat() ? made.seal(access) : Jwt.sign(made, access);
         if (token.isEmpty()) {
             refuseWithoutPassword(ctx, own);
@@ -94,7 +95,7 @@ public record TokensResource(Access access, Revocations revocations) {
     }
 
     private void revoke(RoutingContext ctx, Visitor maker) {
-        String name = TokenWish.revoked(Body.text(ctx));
+        String name = TokenRequest.revoked(Body.text(ctx));
         String own = maker.principal().getName();
         if (Jwt.key(own, access).isEmpty()) {
             refuseWithoutPassword(ctx, own);

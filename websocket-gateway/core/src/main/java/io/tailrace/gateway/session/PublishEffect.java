@@ -7,7 +7,7 @@ import java.util.List;
 public sealed interface PublishEffect {
 
     /**
-     * Request a producer id. The result comes back as the event {@link PublishEvent.Given} or
+     * Request a producer id. The result comes back as the event {@link PublishEvent.ProducerIdAssigned} or
      * {@link PublishEvent.NotGiven}.
      */
     record AskProducer() implements PublishEffect {}
@@ -15,7 +15,7 @@ public sealed interface PublishEffect {
     /** Send a frame to the client. */
     record Tell(ServerFrame frame) implements PublishEffect {}
 
-    /** Ask the client to confirm that it has received all earlier frames; the result is {@link PublishEvent.Heard}. */
+    /** Ask the client to confirm that it has received all earlier frames; the result is {@link PublishEvent.PongReceived}. */
     record Probe(long number) implements PublishEffect {}
 
     /**

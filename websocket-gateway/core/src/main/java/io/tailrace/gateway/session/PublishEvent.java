@@ -13,19 +13,19 @@ public sealed interface PublishEvent {
     record Lane(Uuid topicId, int partition) {}
 
     /** The client has sent a record to publish. */
-    record Came(long seq, Lane lane, NewRecord record) implements PublishEvent {}
+    record RecordReceived(long seq, Lane lane, NewRecord record) implements PublishEvent {}
 
     /** The client has sent a record that the gateway rejected before trying to write it. */
     record Refused(long seq, ErrorCode code, String text) implements PublishEvent {}
 
     /** The requested producer id has arrived. */
-    record Given(long producerId) implements PublishEvent {}
+    record ProducerIdAssigned(long producerId) implements PublishEvent {}
 
     /** The request for a producer id has failed. */
     record NotGiven(ErrorCode code, String text) implements PublishEvent {}
 
     /** The client has confirmed that it received all frames before the ping with this number. */
-    record Heard(long probe) implements PublishEvent {}
+    record PongReceived(long probe) implements PublishEvent {}
 
     /**
      * The batch is on disk on all in-sync replicas.

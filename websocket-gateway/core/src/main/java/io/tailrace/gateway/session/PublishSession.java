@@ -124,7 +124,7 @@ public final class PublishSession {
         /**
          * Asks the client to confirm all earlier frames.
          *
-         * @param number is returned in {@link PublishEvent.Heard} when it has done so
+         * @param number is returned in {@link PublishEvent.PongReceived} when it has done so
          */
         void probe(long number);
     }
@@ -204,9 +204,9 @@ public final class PublishSession {
             return effects;
         }
         switch (event) {
-            case PublishEvent.Came it -> come(it, effects);
+            case PublishEvent.RecordReceived it -> onRecordReceived(it, effects);
             case PublishEvent.Refused it -> refuse(it.seq(), it.code(), it.text(), effects);
-            case PublishEvent.Given it -> {
+            case PublishEvent.ProducerIdAssigned it -> {
                 asked = false;
                 producerId = it.producerId();
                 introduce(effects);
@@ -215,7 +215,7 @@ public final class PublishSession {
                 asked = false;
                 refuseAll(it, effects);
             }
-            case PublishEvent.Heard it -> {
+            case PublishEvent.PongReceived it -> {
                 if (awaited != 0 && it.probe() == awaited) {
                     awaited = 0;
                     lanes.forEach((lane, state) -> write(lane, state, effects));
@@ -241,7 +241,7 @@ public final class PublishSession {
         return state;
     }
 
-    private void come(PublishEvent.Came it, List<PublishEffect> effects) {
+    private void onRecordReceived(PublishEvent.RecordReceived it, List<PublishEffect> effects) {
         long seq = it.seq();
         ServerFrame answer = answers.get(seq);
         if (answer != null) {

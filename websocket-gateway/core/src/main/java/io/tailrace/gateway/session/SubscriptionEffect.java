@@ -41,7 +41,7 @@ public sealed interface SubscriptionEffect<B> {
      * Tell the client that the offsets {@code [fromOffset, toOffset)} are missing. After a truncation {@code toOffset}
      * is the lower value, and the records in {@code [toOffset, fromOffset)} are no longer in the log.
      */
-    record TellGap<B>(int partition, long fromOffset, long toOffset, GapReason reason)
+    record SendGap<B>(int partition, long fromOffset, long toOffset, GapReason reason)
             implements SubscriptionEffect<B> {}
 
     record TellState<B>(int partition, PartitionState state) implements SubscriptionEffect<B> {}

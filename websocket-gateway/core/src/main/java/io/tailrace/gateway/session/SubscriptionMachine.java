@@ -471,7 +471,7 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
     }
 
     private void gap(Place place, long fromOffset, long toOffset, GapReason reason) {
-        tell(new SubscriptionEffect.TellGap<>(place.partition, fromOffset, toOffset, reason));
+        tell(new SubscriptionEffect.SendGap<>(place.partition, fromOffset, toOffset, reason));
     }
 
     private void state(Place place, PartitionState state) {

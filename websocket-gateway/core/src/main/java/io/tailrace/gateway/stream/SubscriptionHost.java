@@ -331,7 +331,7 @@ public final class SubscriptionHost implements TailMember {
             }
             case SubscriptionEffect.LeaveTail<Buffer> it -> loop.tails().leave(this, key(it.partition()), view);
             case SubscriptionEffect.Deliver<Buffer> it -> deliver(it.partition(), it.chunk());
-            case SubscriptionEffect.TellGap<Buffer> it ->
+            case SubscriptionEffect.SendGap<Buffer> it ->
                 outlet.gap(it.partition(), it.fromOffset(), it.toOffset(), it.reason());
             case SubscriptionEffect.TellState<Buffer> it -> outlet.state(it.partition(), it.state());
             case SubscriptionEffect.RetryLater<Buffer> it -> {

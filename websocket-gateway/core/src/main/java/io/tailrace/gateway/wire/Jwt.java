@@ -133,9 +133,9 @@ public final class Jwt {
                 name,
                 Math.min(issuedMs, nowMs),
                 untilMs,
-                TokenWish.grants(claims),
-                TokenWish.data(claims),
-                TokenWish.rate(claims, name));
+                TokenRequest.grants(claims),
+                TokenRequest.data(claims),
+                TokenRequest.rate(claims, name));
     }
 
     private static long timeMs(JsonFields claims, String name) {

@@ -46,7 +46,7 @@ public final class SearchScan {
         this.view = view;
         this.undecoded = null;
         this.text = null;
-        this.preview = SearchWish.WHOLE;
+        this.preview = SearchRequest.WHOLE;
         this.chunks = !view.showsBatches();
     }
 

@@ -14,10 +14,10 @@ import io.tailrace.gateway.group.MemberEffect.Opened;
 import io.tailrace.gateway.group.MemberEffect.Read;
 import io.tailrace.gateway.group.MemberEffect.Revoke;
 import io.tailrace.gateway.group.MemberEvent.BeatDue;
-import io.tailrace.gateway.group.MemberEvent.Beaten;
 import io.tailrace.gateway.group.MemberEvent.Closed;
 import io.tailrace.gateway.group.MemberEvent.FindDue;
 import io.tailrace.gateway.group.MemberEvent.Found;
+import io.tailrace.gateway.group.MemberEvent.HeartbeatSucceeded;
 import io.tailrace.gateway.group.MemberEvent.Refused;
 import io.tailrace.gateway.group.MemberEvent.ReleaseDue;
 import io.tailrace.gateway.group.MemberEvent.Released;
@@ -37,9 +37,9 @@ final class MemberMachineTest {
     void joinsWithNothingAndReadsWhatItIsAssigned() {
         assertThat(step(new Started())).containsExactly(new Find());
         assertThat(step(new Found())).containsExactly(new Beat(0, Set.of()));
-        assertThat(step(new Beaten(3, 500, Set.of(0, 1))))
+        assertThat(step(new HeartbeatSucceeded(3, 500, Set.of(0, 1))))
                 .containsExactly(new Opened(), new Read(Set.of(0, 1)), new Beat(3, Set.of(0, 1)));
-        assertThat(step(new Beaten(3, 500, null))).containsExactly(new BeatLater(500));
+        assertThat(step(new HeartbeatSucceeded(3, 500, null))).containsExactly(new BeatLater(500));
         assertThat(step(new BeatDue())).containsExactly(new Beat(3, null));
         assertThat(machine.reads(1)).isTrue();
     }
@@ -48,11 +48,12 @@ final class MemberMachineTest {
     void keepsAPartitionThatIsTakenAwayUntilTheClientHasReleasedIt() {
         member(0, 1);
         step(new BeatDue());
-        assertThat(step(new Beaten(3, 500, Set.of(0)))).containsExactly(new Revoke(Set.of(1)), new BeatLater(500));
+        assertThat(step(new HeartbeatSucceeded(3, 500, Set.of(0))))
+                .containsExactly(new Revoke(Set.of(1)), new BeatLater(500));
         assertThat(machine.reads(1)).isFalse();
         assertThat(machine.owns(1)).as("it may commit").isTrue();
         step(new BeatDue());
-        assertThat(step(new Beaten(3, 500, Set.of(0)))).containsExactly(new BeatLater(500));
+        assertThat(step(new HeartbeatSucceeded(3, 500, Set.of(0)))).containsExactly(new BeatLater(500));
 
         assertThat(step(new Released(Set.of(1)))).containsExactly(new Beat(3, Set.of(0)));
         assertThat(machine.owns(1)).isFalse();
@@ -63,7 +64,7 @@ final class MemberMachineTest {
     void givesItBackWithoutTheClientWhenItsTimeIsOver() {
         member(0, 1);
         step(new BeatDue());
-        step(new Beaten(3, 500, Set.of()));
+        step(new HeartbeatSucceeded(3, 500, Set.of()));
         assertThat(step(new ReleaseDue(Set.of(0, 1)))).containsExactly(new Beat(3, Set.of()));
     }
 
@@ -71,19 +72,19 @@ final class MemberMachineTest {
     void reportsWhatItReleasedAfterTheRunningHeartbeat() {
         member(0, 1);
         step(new BeatDue());
-        step(new Beaten(3, 500, Set.of(0)));
+        step(new HeartbeatSucceeded(3, 500, Set.of(0)));
         step(new BeatDue());
         assertThat(step(new Released(Set.of(1)))).isEmpty();
-        assertThat(step(new Beaten(3, 500, null))).containsExactly(new Beat(3, Set.of(0)));
+        assertThat(step(new HeartbeatSucceeded(3, 500, null))).containsExactly(new Beat(3, Set.of(0)));
     }
 
     @Test
     void readsAgainWhatIsAssignedAgainWhileItIsReleased() {
         member(0, 1);
         step(new BeatDue());
-        step(new Beaten(3, 500, Set.of(0)));
+        step(new HeartbeatSucceeded(3, 500, Set.of(0)));
         step(new BeatDue());
-        assertThat(step(new Beaten(4, 500, Set.of(0, 1)))).containsExactly(new BeatLater(500));
+        assertThat(step(new HeartbeatSucceeded(4, 500, Set.of(0, 1)))).containsExactly(new BeatLater(500));
         assertThat(step(new Released(Set.of(1)))).containsExactly(new Read(Set.of(1)), new Beat(4, Set.of(0, 1)));
     }
 
@@ -95,7 +96,7 @@ final class MemberMachineTest {
             assertThat(fenced.step(new Refused(error), NOW))
                     .containsExactly(new Lose(Set.of(0, 1)), new Beat(0, Set.of()));
             assertThat(fenced.owns(0)).isFalse();
-            assertThat(fenced.step(new Beaten(9, 500, Set.of(1)), NOW))
+            assertThat(fenced.step(new HeartbeatSucceeded(9, 500, Set.of(1)), NOW))
                     .containsExactly(new Read(Set.of(1)), new Beat(9, Set.of(1)));
         }
     }
@@ -125,7 +126,7 @@ final class MemberMachineTest {
     void leavesAtOnceWhenTheClientIsGone() {
         member(0);
         assertThat(step(new Closed())).containsExactly(new Leave());
-        assertThat(step(new Beaten(3, 500, Set.of()))).isEmpty();
+        assertThat(step(new HeartbeatSucceeded(3, 500, Set.of()))).isEmpty();
     }
 
     private void member(Integer... partitions) {
@@ -135,8 +136,8 @@ final class MemberMachineTest {
     private static MemberMachine member(MemberMachine machine, Integer... partitions) {
         machine.step(new Started(), NOW);
         machine.step(new Found(), NOW);
-        machine.step(new Beaten(3, 500, Set.of(partitions)), NOW);
-        machine.step(new Beaten(3, 500, null), NOW);
+        machine.step(new HeartbeatSucceeded(3, 500, Set.of(partitions)), NOW);
+        machine.step(new HeartbeatSucceeded(3, 500, null), NOW);
         return machine;
     }
 

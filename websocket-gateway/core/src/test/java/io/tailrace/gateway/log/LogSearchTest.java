@@ -8,8 +8,8 @@ import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.search.Range;
 import io.tailrace.gateway.search.SearchPlan;
 import io.tailrace.gateway.session.Filter;
+import io.tailrace.gateway.wire.SearchRequest;
 import io.tailrace.gateway.wire.SearchScan;
-import io.tailrace.gateway.wire.SearchWish;
 import io.vertx.core.Vertx;
 import io.vertx.junit5.VertxExtension;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ final class LogSearchTest {
         }
         // A search without a key uses no index.
         LogSearch search = new LogSearch(log, null, vertx.createSharedWorkerExecutor("search"));
-        SearchScan scan = new SearchScan(Filter.ALL, null, SearchWish.WHOLE, false);
+        SearchScan scan = new SearchScan(Filter.ALL, null, SearchRequest.WHOLE, false);
         LogSearch.Bounds bounds = new LogSearch.Bounds(0, 1 << 16);
 
         List<Long> offsets = new ArrayList<>();

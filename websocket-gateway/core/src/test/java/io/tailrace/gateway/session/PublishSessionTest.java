@@ -33,10 +33,10 @@ final class PublishSessionTest {
     void writesNothingBeforeTheClientIsKnownToHaveHeardOfTheProducer() {
         session.connect(page, -1);
         assertThat(come(1, LANE)).containsExactly(new PublishEffect.AskProducer());
-        assertThat(session.step(new PublishEvent.Given(4711)))
+        assertThat(session.step(new PublishEvent.ProducerIdAssigned(4711)))
                 .containsExactly(new PublishEffect.Tell(new ServerFrame.Producer("4711")), new PublishEffect.Probe(1));
         assertThat(come(2, LANE)).isEmpty();
-        assertThat(session.step(new PublishEvent.Heard(1))).containsExactly(write(LANE, 0, 1, 2));
+        assertThat(session.step(new PublishEvent.PongReceived(1))).containsExactly(write(LANE, 0, 1, 2));
     }
 
     @Test
@@ -68,8 +68,8 @@ final class PublishSessionTest {
         assertThat(session.step(new PublishEvent.NotWritten(LANE, ErrorCode.TOO_LARGE, "long")))
                 .containsExactly(refused(1, ErrorCode.TOO_LARGE, "long"), new PublishEffect.Probe(2));
         assertThat(come(3, OTHER)).isEmpty();
-        assertThat(session.step(new PublishEvent.Heard(1))).isEmpty();
-        assertThat(session.step(new PublishEvent.Heard(2)))
+        assertThat(session.step(new PublishEvent.PongReceived(1))).isEmpty();
+        assertThat(session.step(new PublishEvent.PongReceived(2)))
                 .containsExactlyInAnyOrder(write(LANE, 0, 2), write(OTHER, 0, 3));
     }
 
@@ -143,11 +143,11 @@ final class PublishSessionTest {
                 .containsExactly(
                         refused(1, ErrorCode.UNKNOWN, "the log does not know this session any more"),
                         new PublishEffect.Probe(2));
-        assertThat(session.step(new PublishEvent.Heard(2))).isEmpty();
+        assertThat(session.step(new PublishEvent.PongReceived(2))).isEmpty();
         assertThat(session.step(new PublishEvent.Written(OTHER, 5)))
                 .containsExactly(answer(3, OTHER, 5, 0), new PublishEffect.AskProducer());
-        session.step(new PublishEvent.Given(4712));
-        assertThat(session.step(new PublishEvent.Heard(3)))
+        session.step(new PublishEvent.ProducerIdAssigned(4712));
+        assertThat(session.step(new PublishEvent.PongReceived(3)))
                 .containsExactly(new PublishEffect.Write(LANE, 4712, 0, List.of(record(2))));
     }
 
@@ -188,13 +188,13 @@ final class PublishSessionTest {
     private void ready() {
         session.connect(page, -1);
         come(0, new Lane(new Uuid(8, 8), 0));
-        session.step(new PublishEvent.Given(4711));
-        session.step(new PublishEvent.Heard(1));
+        session.step(new PublishEvent.ProducerIdAssigned(4711));
+        session.step(new PublishEvent.PongReceived(1));
         session.step(new PublishEvent.Written(new Lane(new Uuid(8, 8), 0), 0));
     }
 
     private List<PublishEffect> come(long seq, Lane lane) {
-        return session.step(new PublishEvent.Came(seq, lane, record(seq)));
+        return session.step(new PublishEvent.RecordReceived(seq, lane, record(seq)));
     }
 
     private static final Map<Long, NewRecord> RECORDS = new HashMap<>();
@@ -296,7 +296,7 @@ final class PublishSessionTest {
         }
 
         private void come(long seq, Lane lane) {
-            perform(session.step(new PublishEvent.Came(seq, lane, record(seq))));
+            perform(session.step(new PublishEvent.RecordReceived(seq, lane, record(seq))));
         }
 
         /** Some of what was said to the client is lost, and all that it has said already. */
@@ -322,7 +322,7 @@ final class PublishSessionTest {
             if (told instanceof ServerFrame frame) {
                 hear(frame);
             } else {
-                perform(session.step(new PublishEvent.Heard((Long) told)));
+                perform(session.step(new PublishEvent.PongReceived((Long) told)));
             }
         }
 
@@ -368,7 +368,7 @@ final class PublishSessionTest {
                     perform(session.step(
                             trouble && random.nextInt(4) == 0
                                     ? new PublishEvent.NotGiven(ErrorCode.UNAVAILABLE, "")
-                                    : new PublishEvent.Given(producerIds++)));
+                                    : new PublishEvent.ProducerIdAssigned(producerIds++)));
                 case PublishEffect.Wait it -> perform(session.step(new PublishEvent.Due(it.lane())));
                 case PublishEffect.Write it -> {
                     int luck = trouble ? random.nextInt(10) : 9;

@@ -10,8 +10,8 @@ import io.tailrace.gateway.session.SubscriptionEffect.Locate;
 import io.tailrace.gateway.session.SubscriptionEffect.Pause;
 import io.tailrace.gateway.session.SubscriptionEffect.ReadAt;
 import io.tailrace.gateway.session.SubscriptionEffect.RetryLater;
+import io.tailrace.gateway.session.SubscriptionEffect.SendGap;
 import io.tailrace.gateway.session.SubscriptionEffect.TellAdded;
-import io.tailrace.gateway.session.SubscriptionEffect.TellGap;
 import io.tailrace.gateway.session.SubscriptionEffect.TellOpened;
 import io.tailrace.gateway.session.SubscriptionEffect.TellState;
 import io.tailrace.gateway.session.SubscriptionEvent.Closed;
@@ -226,7 +226,7 @@ final class SubscriptionMachineTest {
     void reportsWhatRetentionDeletedAndContinuesAfterIt() {
         assertThat(reading(10, 1000).step(new ReadDone<>(0, new ReadOutcome.OutOfRange<>(7, 20)), NOW))
                 .containsExactly(
-                        new TellGap<>(0, 0, 7, GapReason.RETENTION),
+                        new SendGap<>(0, 0, 7, GapReason.RETENTION),
                         new ReadAt<>(0, Position.at(7), new Credit.Grant(10, 1000)));
     }
 
@@ -238,7 +238,7 @@ final class SubscriptionMachineTest {
 
         assertThat(machine.step(new ReadDone<>(0, new ReadOutcome.Diverged<>(2, 6)), NOW))
                 .containsExactly(
-                        new TellGap<>(0, 9, 6, GapReason.TRUNCATION),
+                        new SendGap<>(0, 9, 6, GapReason.TRUNCATION),
                         new ReadAt<>(0, new Position(6, 2), new Credit.Grant(10, 1000)));
     }
 

@@ -112,10 +112,10 @@ final class StrangeFramesTest {
         parse(
                 List.of(
                         "{\"topics\":[\"chat\"],\"access\":\"read\",\"seconds\":60,\"keys\":[\"mira\",\"room7/*\",{\"key\":\"a*\"}],\"data\":{\"a\":1}}"),
-                TokenWish::parse);
+                TokenRequest::parse);
         parse(
                 List.of("{\"filter\":{\"key\":\"a\",\"json\":{\"a.b\":{\"gt\":1}}},\"rest\":[[0,1,5,-1]],\"limit\":5}"),
-                SearchWish::parse);
+                SearchRequest::parse);
         parse(List.of("{\"last\":5}", "{\"offsets\":{\"0\":5}}", "{\"tokens\":[\"AQE\"]}"), ClientFrames::fromText);
     }
 

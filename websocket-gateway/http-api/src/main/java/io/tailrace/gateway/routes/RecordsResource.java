@@ -26,7 +26,7 @@ import io.tailrace.gateway.websocket.SocketPresence;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.gateway.wire.ClientFrames;
 import io.tailrace.gateway.wire.Encoding;
-import io.tailrace.gateway.wire.SearchWish;
+import io.tailrace.gateway.wire.SearchRequest;
 import io.tailrace.gateway.wire.View;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpMethod;
@@ -186,7 +186,7 @@ final class RecordsResource {
         if (parameters.contains("preview")) {
             wish.put("preview", number("preview", parameters.get("preview")));
         }
-        new SearchResource(shared).list(ctx, topic, partitions, SearchWish.parse(wish.encode()), start.start());
+        new SearchResource(shared).list(ctx, topic, partitions, SearchRequest.parse(wish.encode()), start.start());
     }
 
     /**

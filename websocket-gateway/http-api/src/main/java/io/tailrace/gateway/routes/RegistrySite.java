@@ -10,7 +10,7 @@ import io.tailrace.gateway.login.Login;
 import io.tailrace.gateway.login.TokenPolicy;
 import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.wire.BadFrameException;
-import io.tailrace.protocol.NoRoomException;
+import io.tailrace.protocol.HeapBudgetException;
 import io.tailrace.schemas.registry.RegistryApi;
 import io.tailrace.schemas.registry.RegistryError;
 import io.tailrace.schemas.registry.RegistryException;
@@ -209,7 +209,7 @@ public final class RegistrySite {
             return rejected;
         } else if (failure instanceof BadFrameException) {
             return RegistryError.BAD_REQUEST.because("The body must be UTF-8, or name a known charset");
-        } else if (failure instanceof NoRoomException) {
+        } else if (failure instanceof HeapBudgetException) {
             return RegistryError.BUSY.because("Other requests take the memory for responses; retry in a moment");
         } else if (ctx.statusCode() == 413) {
             return RegistryError.TOO_LARGE.because("The body has more than " + MAX_BODY_BYTES + " bytes");

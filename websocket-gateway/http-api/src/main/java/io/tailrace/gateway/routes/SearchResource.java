@@ -21,8 +21,8 @@ import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.StartPoint;
 import io.tailrace.gateway.session.SubscriptionEvent;
+import io.tailrace.gateway.wire.SearchRequest;
 import io.tailrace.gateway.wire.SearchScan;
-import io.tailrace.gateway.wire.SearchWish;
 import io.tailrace.gateway.wire.ServerFrames;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -67,20 +67,20 @@ record SearchResource(LoopDependencies shared) {
     }
 
     private void post(RoutingContext ctx, String name) {
-        SearchWish wish = SearchWish.parse(Body.text(ctx));
+        SearchRequest request = SearchRequest.parse(Body.text(ctx));
         TopicFinder.Found found = shared.topics().find(name, Login.visitor(ctx), AclOperation.READ);
         TopicImage topic = found.topic();
         if (topic == null) {
             Answers.error(ctx.response(), found.error(), found.text(name));
             return;
         }
-        List<Integer> partitions = TopicFinder.partitions(topic, wish.partitions());
+        List<Integer> partitions = TopicFinder.partitions(topic, request.partitions());
         if (partitions == null) {
             Answers.error(ctx.response(), ErrorCode.UNKNOWN_PARTITION, name + " has no such partition");
             return;
         }
         Visitor visitor = Login.visitor(ctx);
-        Filter filter = visitor.narrowed(wish.filter(), name);
+        Filter filter = visitor.narrowed(request.filter(), name);
         if (filter == null) {
             Answers.refuse(ctx, TopicFinder.OTHER_KEYS);
             return;
@@ -89,15 +89,15 @@ record SearchResource(LoopDependencies shared) {
                 ctx,
                 LogSearch.HEAP_BYTES,
                 LargeAnswer.JSON,
-                () -> search(topic, partitions, wish.with(filter), visitor));
+                () -> search(topic, partitions, request.with(filter), visitor));
     }
 
-    private Future<Buffer> search(TopicImage topic, List<Integer> partitions, SearchWish wish, Visitor visitor) {
+    private Future<Buffer> search(TopicImage topic, List<Integer> partitions, SearchRequest request, Visitor visitor) {
         LogSearch search = shared.loop().search();
-        return wish.rest()
+        return request.rest()
                 .map(rest -> Future.succeededFuture(new LogSearch.Extent(rest, Set.of())))
                 .orElseGet(() -> search.all(topic, partitions))
-                .compose(open -> run(topic, wish, visitor, open, LogSearch.MOMENT_NS)
+                .compose(open -> run(topic, request, visitor, open, LogSearch.MOMENT_NS)
                         .map(answer ->
                                 json(answer, answer.matches(), open.unread(), visitor.keys(topic.name()) == null)));
     }
@@ -109,24 +109,24 @@ record SearchResource(LoopDependencies shared) {
      * @param asked the client's request
      * @param start the earliest position to search
      */
-    void list(RoutingContext ctx, TopicImage topic, List<Integer> partitions, SearchWish asked, StartPoint start) {
+    void list(RoutingContext ctx, TopicImage topic, List<Integer> partitions, SearchRequest asked, StartPoint start) {
         Visitor visitor = Login.visitor(ctx);
         Filter filter = visitor.narrowed(asked.filter(), topic.name());
         if (filter == null) {
             Answers.refuse(ctx, TopicFinder.OTHER_KEYS);
             return;
         }
-        SearchWish wish = asked.with(filter);
+        SearchRequest request = asked.with(filter);
         LargeAnswer.send(ctx, LogSearch.HEAP_BYTES, LargeAnswer.JSON, () -> shared.loop()
                 .search()
                 .all(topic, partitions)
                 .compose(open -> start instanceof StartPoint.Earliest || start instanceof StartPoint.Latest
                         ? Future.succeededFuture(open)
                         : since(topic, open, start))
-                .compose(open -> run(topic, wish, visitor, open, LIST_NS)
+                .compose(open -> run(topic, request, visitor, open, LIST_NS)
                         .map(answer -> json(
                                 answer,
-                                wish.newestFirst() ? answer.matches().reversed() : answer.matches(),
+                                request.newestFirst() ? answer.matches().reversed() : answer.matches(),
                                 open.unread(),
                                 visitor.keys(topic.name()) == null))));
     }
@@ -155,11 +155,12 @@ record SearchResource(LoopDependencies shared) {
     }
 
     private Future<LogSearch.Answer> run(
-            TopicImage topic, SearchWish wish, Visitor visitor, LogSearch.Extent open, long momentNs) {
-        TopicSchemas schemas = wish.decode() ? TopicSchemas.of(shared.registry(), topic, visitor) : null;
-        SearchScan scan = new SearchScan(wish.filter(), wish.text(), wish.preview(), wish.binary(), schemas);
-        SearchPlan plan = new SearchPlan(wish.newestFirst(), open.ranges(), wish.limit());
-        return shared.loop().search().run(topic, plan, scan, wish.limit(), momentNs);
+            TopicImage topic, SearchRequest request, Visitor visitor, LogSearch.Extent open, long momentNs) {
+        TopicSchemas schemas = request.decode() ? TopicSchemas.of(shared.registry(), topic, visitor) : null;
+        SearchScan scan =
+                new SearchScan(request.filter(), request.text(), request.preview(), request.binary(), schemas);
+        SearchPlan plan = new SearchPlan(request.newestFirst(), open.ranges(), request.limit());
+        return shared.loop().search().run(topic, plan, scan, request.limit(), momentNs);
     }
 
     /**

@@ -14,8 +14,8 @@ import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.gateway.wire.ClientFrames;
+import io.tailrace.gateway.wire.SearchRequest;
 import io.tailrace.gateway.wire.SearchScan;
-import io.tailrace.gateway.wire.SearchWish;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.buffer.Buffer;
@@ -52,7 +52,7 @@ record ValueResource(LoopDependencies shared) {
             return;
         }
         SearchScan scan = new SearchScan(
-                filter, null, SearchWish.WHOLE, false, TopicSchemas.of(shared.registry(), topic, visitor));
+                filter, null, SearchRequest.WHOLE, false, TopicSchemas.of(shared.registry(), topic, visitor));
         List<Integer> partitions =
                 IntStream.range(0, topic.partitions().size()).boxed().toList();
         shared.history()

@@ -139,7 +139,7 @@ final class PublishHost implements PublishSession.Client {
     private static PublishEvent given(InitProducerIdResponseData response) {
         Errors error = Errors.forCode(response.errorCode());
         return error == Errors.NONE
-                ? new PublishEvent.Given(response.producerId())
+                ? new PublishEvent.ProducerIdAssigned(response.producerId())
                 : new PublishEvent.NotGiven(ErrorCode.of(error), error.message());
     }
 

@@ -78,7 +78,7 @@ final class SocketPublisher {
     private void write(TopicImage topic, long seq, NewRecord record) {
         if (publishing != null) {
             Lane lane = new Lane(topic.id(), Publisher.partition(topic, record, seq));
-            publish(new PublishEvent.Came(seq, lane, record));
+            publish(new PublishEvent.RecordReceived(seq, lane, record));
         } else if (!window.enter(record.bytes())) {
             socket.answer(ServerFrame.Failed.ofRecord(
                     seq, ErrorCode.PUBLISH_WINDOW, "too much is under way; wait for answers"));

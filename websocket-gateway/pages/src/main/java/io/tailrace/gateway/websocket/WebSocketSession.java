@@ -193,7 +193,7 @@ final class WebSocketSession implements Pulsed, Connection, FrameSocket.Listener
     public void onPong(ByteBuf content) {
         lastReceivedMs = SteadyClock.nowMs();
         if (publishing != null && content.readableBytes() == Long.BYTES) {
-            publishing.hear(new PublishEvent.Heard(content.getLong(content.readerIndex())));
+            publishing.hear(new PublishEvent.PongReceived(content.getLong(content.readerIndex())));
         }
     }
 

@@ -218,7 +218,7 @@ public record FetchApi(
             ClusterImage image,
             Read.Result[] results,
             Redirects redirects) {
-        boolean[] told = plan.told(results);
+        boolean[] told = plan.markSent(results);
         CurrentLeaders leaders = new CurrentLeaders(image, context);
         FetchTarget previous = null;
         List<PartitionData> partitions = List.of();

@@ -50,12 +50,12 @@ public final class FetchPlan {
     }
 
     /** Returns for each result whether it belongs in the response, and notes those as sent. */
-    public boolean[] told(Read.Result[] results) {
-        boolean[] told = new boolean[results.length];
+    public boolean[] markSent(Read.Result[] results) {
+        boolean[] sent = new boolean[results.length];
         List<ReaderPosition> gaveData = new ArrayList<>();
         for (int i = 0; i < results.length; i++) {
             boolean news = session != null && positions.get(i).isNews(results[i]);
-            told[i] = !incremental || news;
+            sent[i] = !incremental || news;
             if (!results[i].records().isEmpty()) {
                 gaveData.add(positions.get(i));
             }
@@ -63,6 +63,6 @@ public final class FetchPlan {
         if (session != null && !gaveData.isEmpty()) {
             session.served(gaveData);
         }
-        return told;
+        return sent;
     }
 }

@@ -105,31 +105,31 @@ class FetchSessionsTest {
     void returnsOnlyChangesToAnIncrementalReader() {
         int id = sessions.begin(request(0, 0, 0, 1), true, 0).sessionId();
         FetchPlan first = sessions.begin(request(id, 1), true, 0);
-        assertThat(first.told(new Read.Result[] {at(5), at(7)})).containsExactly(true, true);
+        assertThat(first.markSent(new Read.Result[] {at(5), at(7)})).containsExactly(true, true);
 
         FetchPlan same = sessions.begin(request(id, 2), true, 0);
-        assertThat(same.told(new Read.Result[] {at(5), at(7)})).containsExactly(false, false);
+        assertThat(same.markSent(new Read.Result[] {at(5), at(7)})).containsExactly(false, false);
 
         FetchPlan moved = sessions.begin(request(id, 3), true, 0);
-        assertThat(moved.told(new Read.Result[] {at(5), at(8)})).containsExactly(false, true);
+        assertThat(moved.markSent(new Read.Result[] {at(5), at(8)})).containsExactly(false, true);
     }
 
     @Test
     void reportsThatAnErrorIsOver() {
         int id = sessions.begin(request(0, 0, 0), true, 0).sessionId();
         FetchPlan failed = sessions.begin(request(id, 1), true, 0);
-        assertThat(failed.told(new Read.Result[] {Read.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER)}))
+        assertThat(failed.markSent(new Read.Result[] {Read.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER)}))
                 .containsExactly(true);
 
         FetchPlan well = sessions.begin(request(id, 2), true, 0);
-        assertThat(well.told(new Read.Result[] {at(5)})).containsExactly(true);
+        assertThat(well.markSent(new Read.Result[] {at(5)})).containsExactly(true);
     }
 
     @Test
     void servesThoseThatGaveDataLast() {
         int id = sessions.begin(request(0, 0, 0, 1, 2), true, 0).sessionId();
         FetchPlan plan = sessions.begin(request(id, 1), true, 0);
-        plan.told(new Read.Result[] {data(), at(0), at(0)});
+        plan.markSent(new Read.Result[] {data(), at(0), at(0)});
 
         assertThat(partitions(sessions.begin(request(id, 2), true, 0))).containsExactly(1, 2, 0);
     }

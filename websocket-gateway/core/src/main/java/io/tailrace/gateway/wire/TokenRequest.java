@@ -21,7 +21,8 @@ import java.util.stream.Stream;
  * @param data a JSON object that other subscribers see in presence lists
  * @param rate see {@link Token#rate}
  */
-public record TokenWish(Optional<String> user, String name, List<Grant> grants, long seconds, String data, int rate) {
+public record TokenRequest(
+        Optional<String> user, String name, List<Grant> grants, long seconds, String data, int rate) {
 
     private static final long DEFAULT_SECONDS = 3_600;
     private static final int DEFAULT_RATE = 100;
@@ -37,7 +38,7 @@ public record TokenWish(Optional<String> user, String name, List<Grant> grants, 
     private static final Set<String> GRANT_FIELDS = Set.of("topic", "access", "keys", "groups");
 
     /** Parses the body of a token request. */
-    public static TokenWish parse(String text) {
+    public static TokenRequest parse(String text) {
         JsonFields fields = JsonFields.parse(text.isBlank() ? "{}" : text).only(FIELDS);
         long seconds = fields.number("seconds", DEFAULT_SECONDS);
         if (seconds < 1 || seconds > Token.MAX_SECONDS) {
@@ -52,7 +53,7 @@ public record TokenWish(Optional<String> user, String name, List<Grant> grants, 
             throw new BadFrameException("with \"grants\", each grant has its own \"groups\"");
         }
         String name = fields.has("name") ? ClientFrames.name(fields.text("name")) : "";
-        return new TokenWish(
+        return new TokenRequest(
                 fields.has("user") ? Optional.of(fields.text("user")) : Optional.empty(),
                 name,
                 fields.has("grants") ? grants(fields) : grants(topics(fields), fields),

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param binary whether values that are not text are returned untested, for the client to decode
  * @param decode whether records that name a schema are also tested and returned as JSON
  */
-public record SearchWish(
+public record SearchRequest(
         Filter filter,
         @Nullable String text,
         boolean newestFirst,
@@ -46,7 +46,7 @@ public record SearchWish(
      * Creates a request in which the server decodes records with their schemas unless {@code binary} is set, which
      * means that the client decodes them.
      */
-    public SearchWish(
+    public SearchRequest(
             Filter filter,
             @Nullable String text,
             boolean newestFirst,
@@ -59,12 +59,12 @@ public record SearchWish(
     }
 
     /** Returns a copy with another filter. */
-    public SearchWish with(Filter other) {
-        return new SearchWish(other, text, newestFirst, limit, partitions, rest, preview, binary, decode);
+    public SearchRequest with(Filter other) {
+        return new SearchRequest(other, text, newestFirst, limit, partitions, rest, preview, binary, decode);
     }
 
     /** Parses the JSON body of a search request. */
-    public static SearchWish parse(String text) {
+    public static SearchRequest parse(String text) {
         JsonFields fields = text.isBlank() ? JsonFields.parse("{}") : JsonFields.parse(text);
         fields.only(FIELDS);
         String order = fields.has("order") ? fields.text("order") : "newest";
@@ -80,7 +80,7 @@ public record SearchWish(
             throw new BadFrameException("\"preview\" must be from 1 to " + MAX_PREVIEW_BYTES);
         }
         boolean binary = fields.has("binary") && fields.truth("binary");
-        return new SearchWish(
+        return new SearchRequest(
                 Filters.of(fields.any("filter")),
                 fields.has("text") ? fields.text("text") : null,
                 order.equals("newest"),
