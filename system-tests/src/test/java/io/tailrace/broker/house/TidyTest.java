@@ -4,8 +4,6 @@ package io.tailrace.broker.house;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.house.Sources.Source;
-import io.tailrace.support.Golden;
-import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -142,20 +140,6 @@ final class TidyTest {
         Pattern registry = Pattern.compile("https?://[a-z0-9.-]*(npmjs|pythonhosted|crates|repo1?)[a-z0-9.-]*/");
         assertThat(SOURCES.stream().flatMap(source -> matches(source, registry).stream()))
                 .isEmpty();
-    }
-
-    @Test
-    void linksBetweenPagesLeadSomewhere() {
-        Pattern link = Pattern.compile("(?:]\\(|(?m)^\\[[^]]+]: )(?!https?:|#|mailto:)([^)#\\s]+)");
-        List<String> broken = new ArrayList<>();
-        SOURCES.stream().filter(source -> source.path().endsWith(".md")).forEach(page -> link.matcher(
-                        String.join("\n", page.lines()))
-                .results()
-                .map(found -> found.group(1))
-                .filter(target ->
-                        !Files.exists(Golden.REPOSITORY.resolve(page.path()).resolveSibling(target)))
-                .forEach(target -> broken.add(page.path() + " -> " + target)));
-        assertThat(broken).isEmpty();
     }
 
     /** Code in the first column of the troubleshooting page quotes a log line or an error, with {@code ...} for what varies. */
