@@ -74,7 +74,9 @@ final class LinksTest {
             for (MatchResult link : links) {
                 String name = link.group(1);
                 String anchor = link.group(2);
-                Path target = name.isEmpty() ? file(page) : file(page).resolveSibling(name).normalize();
+                Path target = name.isEmpty()
+                        ? file(page)
+                        : file(page).resolveSibling(name).normalize();
                 // GitHub shows a folder with its README.
                 Set<String> known = anchors.get(Files.isDirectory(target) ? target.resolve("README.md") : target);
                 if (!Files.exists(target)) {
