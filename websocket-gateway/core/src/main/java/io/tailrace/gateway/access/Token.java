@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,8 @@ import org.jspecify.annotations.Nullable;
  * @param grants at least one
  * @param data a JSON object that other subscribers see in presence lists
  * @param rate the records and signals per second that the end user may send to one node; 0 for no limit
+ * @param knownRevocationMs the time of the holder's latest revocation that the issuing node knew, or 0 for none;
+ *     {@link #UNKNOWN} if the backend, an earlier release or a starting node issued it
  */
 public record Token(
         String maker,
@@ -41,9 +44,18 @@ public record Token(
         long untilMs,
         List<Grant> grants,
         String data,
-        int rate) {
+        int rate,
+        long knownRevocationMs) {
 
     public static final String NO_DATA = "{}";
+
+    public static final long UNKNOWN = -1;
+
+    /** The field of {@link #knownRevocationMs} in both formats. Older releases ignore it. */
+    public static final String KNOWN_REVOCATION = "tailrace.revoked";
+
+    /** A node may issue a token for this long after a revocation, before it has read that revocation. */
+    private static final long MAX_REVOCATION_LAG_MS = 5_000;
 
     /**
      * The maximum lifetime of a token. Revocations are kept for longer than this, so a revoked token never becomes
@@ -68,6 +80,19 @@ public record Token(
 
     public Token {
         grants = List.copyOf(grants);
+    }
+
+    /** Creates a token that does not tell which revocation its issuer knew. */
+    public Token(
+            String maker,
+            String user,
+            String name,
+            long issuedMs,
+            long untilMs,
+            List<Grant> grants,
+            String data,
+            int rate) {
+        this(maker, user, name, issuedMs, untilMs, grants, data, rate, UNKNOWN);
     }
 
     /** Creates a token without an end user, with the same permissions in all its topics. */
@@ -99,6 +124,25 @@ public record Token(
         return name.isEmpty() ? user : name;
     }
 
+    public Token withKnownRevocation(long revokedAtMs) {
+        return new Token(maker, user, name, issuedMs, untilMs, grants, data, rate, revokedAtMs);
+    }
+
+    /**
+     * Returns true if the holder's latest revocation ends this token. Clocks can step, so the times alone cannot tell which
+     * came first: a token ends with each revocation that its issuer did not know. Exempt are a revocation that the issuer
+     * had no time to read, and one so old that it may have dropped it.
+     */
+    public boolean isEndedBy(long revokedAtMs) {
+        long aheadMs = issuedMs - revokedAtMs;
+        if (knownRevocationMs == UNKNOWN) {
+            return aheadMs <= 0;
+        }
+        return revokedAtMs > knownRevocationMs
+                && (aheadMs <= 0
+                        || (aheadMs > MAX_REVOCATION_LAG_MS && aheadMs < TimeUnit.SECONDS.toMillis(MAX_SECONDS)));
+    }
+
     /**
      * Returns true if the original token format, which {@link #seal} writes, can express this token. Other tokens need
      * the JWT format.
@@ -128,6 +172,7 @@ public record Token(
                 .put("user", user)
                 .put("until", untilMs)
                 .put("at", issuedMs)
+                .put(KNOWN_REVOCATION, knownRevocationMs)
                 .put(topics, new JsonArray(topics()))
                 .put("reads", first.reads())
                 .put("writes", first.writes());
@@ -182,7 +227,8 @@ public record Token(
                         limited ? KeyScope.of(texts(said, "keys"), texts(said, "beginnings")) : null,
                         hasGroups ? texts(said, "groups") : List.of()),
                 said.getJsonObject("data", new JsonObject()).encode(),
-                0);
+                0,
+                said.getLong(KNOWN_REVOCATION, UNKNOWN));
     }
 
     private static List<String> texts(JsonObject said, String name) {

@@ -25,7 +25,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
@@ -55,9 +54,6 @@ public final class Revocations {
      */
     private static final long MAX_USERS = Math.clamp(Runtime.getRuntime().maxMemory() / 4096, 10_000, 1_000_000);
 
-    /** With the lifetime of a token, this stays within the time for which the topic keeps a revocation. */
-    private static final long MAX_LEAD_MS = TimeUnit.HOURS.toMillis(1);
-
     private static final long PURGE_MS = 60_000;
     private static final int CREATE_TIMEOUT_MS = 30_000;
     private static final long RETRY_MS = 250;
@@ -79,7 +75,6 @@ public final class Revocations {
     private final Map<User, Long> revokedAtMs = new ConcurrentHashMap<>();
     private final Set<Runnable> listeners = new CopyOnWriteArraySet<>();
     private final AtomicBoolean isFollowing = new AtomicBoolean();
-    private final AtomicLong latestIssuedMs = new AtomicLong();
     private volatile boolean isLoaded;
     private volatile boolean closed;
     private volatile List<String> problems = List.of();
@@ -112,23 +107,15 @@ public final class Revocations {
     }
 
     public boolean isRevoked(Token token) {
-        onToken(token);
-        return token.issuedMs() <= revokedAtMs.getOrDefault(new User(token.maker(), token.holder()), -1L);
+        Long revokedAt = revokedAtMs.get(new User(token.maker(), token.holder()));
+        return revokedAt != null && token.isEndedBy(revokedAt);
     }
 
-    /** Notes a token that this node has issued or checked, so that every later revocation of its user covers it. */
-    public void onToken(Token token) {
-        if (token.issuedMs() > latestIssuedMs.get()) {
-            latestIssuedMs.accumulateAndGet(token.issuedMs(), Math::max);
-        }
-    }
-
-    /**
-     * Returns the issue time up to which a revocation ends tokens. It is ahead of the clock if that has been set back, or
-     * is behind another node's. The lead is bounded, because the user's new tokens are rejected for that long.
-     */
-    long cutoffMs(long nowMs) {
-        return Math.clamp(latestIssuedMs.get(), nowMs, nowMs + MAX_LEAD_MS);
+    /** Returns a new token with the latest revocation of its holder, so that exactly the later ones end it. */
+    public Token stamp(Token token) {
+        return isLoaded
+                ? token.withKnownRevocation(revokedAtMs.getOrDefault(new User(token.maker(), token.holder()), 0L))
+                : token;
     }
 
     public boolean isFull() {
@@ -149,12 +136,14 @@ public final class Revocations {
      * context when that is durable, {@link #isRevoked} says so on this node, and the listeners have run.
      */
     public Future<Void> revoke(String maker, String name) {
-        long cutoffMs = cutoffMs(System.currentTimeMillis());
-        byte[] value = JsonObject.of("issuer", maker, "name", name, "at", cutoffMs)
+        User user = new User(maker, name);
+        // The revocations of a user have rising times, even if the clock is set back.
+        long atMs = Math.max(System.currentTimeMillis(), revokedAtMs.getOrDefault(user, 0L) + 1);
+        byte[] value = JsonObject.of("issuer", maker, "name", name, "at", atMs)
                 .toBuffer()
                 .getBytes();
         return write(new NewRecord(0, null, value, List.of()), WRITE_ATTEMPTS).map(durable -> {
-            revokedAtMs.merge(new User(maker, name), cutoffMs, Math::max);
+            revokedAtMs.merge(user, atMs, Math::max);
             listeners.forEach(Runnable::run);
             return durable;
         });

@@ -61,8 +61,8 @@ public record TokensResource(Access access, Revocations revocations) {
         }
         long nowMs = System.currentTimeMillis();
         long untilMs = nowMs + TimeUnit.SECONDS.toMillis(request.seconds());
-        Token made =
-                new Token(own, user, request.name(), nowMs, untilMs, request.grants(), request.data(), request.rate());
+        Token made = revocations.stamp(
+                new Token(own, user, request.name(), nowMs, untilMs, request.grants(), request.data(), request.rate()));
         Optional<String> token = made.hasFirstFormat() ? made.seal(access) : Jwt.sign(made, access);
         if (token.isEmpty()) {
             refuseWithoutPassword(ctx, own);
@@ -70,7 +70,6 @@ public record TokensResource(Access access, Revocations revocations) {
             throw BadFrameException.of(
                     "the topics and keys are too long for a token; end them with * to stand for many");
         } else {
-            revocations.onToken(made);
             access.audit(AccessEvent.tokenMade(maker, made));
             Answers.json(ctx.response(), 200, JsonObject.of("token", token.get(), "expires", untilMs));
         }

@@ -67,6 +67,7 @@ public final class Jwt {
     public static Optional<String> sign(Token token, Access access) {
         JsonObject claims = JsonObject.of(
                         "iss", token.maker(), "iat", token.issuedMs() / 1000.0, "exp", token.untilMs() / 1000.0)
+                .put(Token.KNOWN_REVOCATION, token.knownRevocationMs())
                 .put(
                         "grants",
                         new JsonArray(token.grants().stream().map(Jwt::json).toList()));
@@ -135,7 +136,8 @@ public final class Jwt {
                 untilMs,
                 TokenRequest.grants(claims),
                 TokenRequest.data(claims),
-                TokenRequest.rate(claims, name));
+                TokenRequest.rate(claims, name),
+                claims.any(Token.KNOWN_REVOCATION) instanceof Number known ? known.longValue() : Token.UNKNOWN);
     }
 
     private static long timeMs(JsonFields claims, String name) {

@@ -14,6 +14,8 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class TokenTest {
 
@@ -87,5 +89,24 @@ final class TokenTest {
     private static Token tokenForGroups(KeyScope keys) {
         List<Grant> grants = Grant.ofEach(List.of("chat"), true, false, keys, List.of("pages-*"));
         return new Token("shop", "mira", "", 1, 5, grants, Token.NO_DATA, 0);
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "issued before, -1000, false, true",
+        "issued before on a clock that was an hour ahead, 3600000, false, true",
+        "issued after, 1000, true, false",
+        "issued after on a clock that was set back, -3600000, true, false",
+        "issued just after by a node that had not read it, 100, false, false",
+        "issued after the node had dropped it, 90000000, false, false"
+    })
+    void aRevocationEndsTheTokensThatWereIssuedBeforeIt(String when, long aheadMs, boolean isKnown, boolean ends) {
+        long revokedAtMs = 1_800_000_000_000L;
+        Token token = new Token("shop", "shop", "mira", revokedAtMs + aheadMs, 0, List.of(), Token.NO_DATA, 0);
+
+        assertThat(token.withKnownRevocation(isKnown ? revokedAtMs : 0).isEndedBy(revokedAtMs))
+                .as(when)
+                .isEqualTo(ends);
+        assertThat(token.isEndedBy(revokedAtMs)).as("by its time alone").isEqualTo(aheadMs <= 0);
     }
 }
