@@ -3,6 +3,7 @@ package io.tailrace.log;
 
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.disk.StorageException.Kind;
+import io.tailrace.log.epoch.EpochEnd;
 import io.tailrace.log.epoch.LeaderEpochs;
 import io.tailrace.log.producer.Eviction;
 import io.tailrace.log.producer.ProducerStates;
@@ -296,6 +297,7 @@ final class LogState {
                         files.directory(),
                         config.segments(),
                         Math.min(syncs.syncedEndOffset(), logEndOffset),
+                        journalEnd(),
                         logStartOffset,
                         tickets.pendingEpochs(),
                         epochsAtReload == null ? tickets::epochsRewritten : unused -> {},
@@ -328,6 +330,17 @@ final class LogState {
             found.segments().addUnsyncedFrom(syncs.syncedEndOffset());
         }
         return found;
+    }
+
+    private long journalEnd() {
+        return recovery == null ? 0 : recovery.journalEnd();
+    }
+
+    /** Implements {@link PartitionLog#lastKnownEnd}. */
+    EpochEnd lastKnownEnd() {
+        long end = Math.max(logEndOffset, journalEnd());
+        LeaderEpochs epochs = shard.loader(this::retire).savedEpochs(files.directory(), tickets.pendingEpochs());
+        return new EpochEnd(epochs.epochAt(end - 1), end);
     }
 
     private void recover(CrashRecovery left, LoadedLog found) {

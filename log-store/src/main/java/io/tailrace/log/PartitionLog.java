@@ -115,6 +115,14 @@ public final class PartitionLog {
         return cause != null && cause.kind() == StorageException.Kind.CORRUPT;
     }
 
+    /**
+     * Returns the end of a corrupt log according to the checkpoint and the journal, with the epoch of its last record.
+     * After a crash, the log may have been longer.
+     */
+    public EpochEnd lastKnownEnd() {
+        return state.lastKnownEnd();
+    }
+
     public Optional<String> offlineReason() {
         StorageException cause = state.fault();
         return cause == null ? Optional.empty() : Optional.of(String.valueOf(cause.getMessage()));

@@ -65,6 +65,7 @@ public final class LogLoader {
      * @param onEpochsCorrected gets the leader epochs if they differ from the saved ones. They must be saved before the
      *     recovery point advances, because later loads no longer read the batches that they came from
      * @param recoveryPoint the exclusive end offset of the synced segments, or 0 if unknown
+     * @param journalEnd the end offset of the log's last journal entry, or 0
      * @param logStartOffset the checkpointed log start offset, or 0
      * @param forgottenUpTo the checkpointed {@link ProducerStates#forgottenUpTo}, which snapshots do not store
      */
@@ -72,6 +73,7 @@ public final class LogLoader {
             Path directory,
             SegmentConfig config,
             long recoveryPoint,
+            long journalEnd,
             long logStartOffset,
             List<EpochStart> pendingEpochs,
             Consumer<LeaderEpochs> onEpochsCorrected,
@@ -84,7 +86,7 @@ public final class LogLoader {
         }
         retireLeftovers(listing);
         TailRecovery.Recovered tail =
-                new TailRecovery(resources, listing, config, retired).run(recoveryPoint, logStartOffset);
+                new TailRecovery(resources, listing, config, retired).run(recoveryPoint, journalEnd, logStartOffset);
         Segments segments = new Segments(resources, directory, tail.segments(), unsynced, retired, nowMs);
         if (tail.isChanged()) {
             segments.trimFiles();
@@ -95,9 +97,9 @@ public final class LogLoader {
             segments.restartAt(start);
         }
         LeaderEpochs inFile = readEpochs(listing);
-        LeaderEpochs saved = new LeaderEpochs(inFile == null ? List.of() : inFile.entries());
-        pendingEpochs.forEach(it -> saved.assign(it.epoch(), it.startOffset()));
+        LeaderEpochs saved = saved(inFile, pendingEpochs);
         saved.truncateFromStart(start);
+        checkLastEpoch(tail, saved, recoveryPoint);
         LeaderEpochs epochs = epochs(inFile, segments, pendingEpochs, tail.checkedFromOffset());
         epochs.truncateFromStart(start);
         epochs.truncateFromEnd(segments.endOffset() + 1);
@@ -132,6 +134,32 @@ public final class LogLoader {
                 producers,
                 logStartOffset,
                 false);
+    }
+
+    /** Returns the saved leader epochs of a log, without reading its segments. */
+    public LeaderEpochs savedEpochs(Path directory, List<EpochStart> pendingEpochs) {
+        return saved(readEpochs(new SegmentListing(resources.disk(), directory)), pendingEpochs);
+    }
+
+    private static LeaderEpochs saved(@Nullable LeaderEpochs inFile, List<EpochStart> pendingEpochs) {
+        LeaderEpochs saved = new LeaderEpochs(inFile == null ? List.of() : inFile.entries());
+        pendingEpochs.forEach(it -> saved.assign(it.epoch(), it.startOffset()));
+        return saved;
+    }
+
+    /**
+     * Throws if a bit was set in the last batch's leader epoch, which neither the CRC nor a later batch shows. Epochs are
+     * saved before the recovery point passes them. Any other difference is taken for an outdated epoch file.
+     */
+    private static void checkLastEpoch(TailRecovery.Recovered tail, LeaderEpochs saved, long recoveryPoint) {
+        int known = saved.epochAt(tail.lastBaseOffset());
+        if (tail.lastBaseOffset() < recoveryPoint
+                && known >= 0
+                && tail.lastEpoch() > known
+                && Integer.bitCount(tail.lastEpoch() ^ known) == 1) {
+            throw corrupt("the batch at offset " + tail.lastBaseOffset() + " has leader epoch " + tail.lastEpoch()
+                    + ", but was written in epoch " + known);
+        }
     }
 
     private void retireLeftovers(SegmentListing listing) {

@@ -27,8 +27,10 @@ final class TailRecovery {
      * @param checkedFromOffset the first offset that was validated
      * @param isClean whether the log ended exactly at its recovery point
      * @param isChanged whether data was truncated
+     * @param lastBaseOffset the base offset of the last valid batch that was checked, or -1
+     * @param lastEpoch the leader epoch in the header of that batch
      */
-    record Recovered(List<Segment> segments, long checkedFromOffset, boolean isClean, boolean isChanged) {}
+    record Recovered(List<Segment> segments, long checkedFromOffset, boolean isClean, boolean isChanged, long lastBaseOffset, int lastEpoch) {}
 
     private final ShardResources resources;
     private final SegmentListing listing;
@@ -36,6 +38,7 @@ final class TailRecovery {
     private final Consumer<Path> retired;
     private boolean changed;
     private int leaderEpoch = -1;
+    private long lastBaseOffset = -1;
 
     TailRecovery(ShardResources resources, SegmentListing listing, SegmentConfig config, Consumer<Path> retired) {
         this.resources = resources;
@@ -44,14 +47,14 @@ final class TailRecovery {
         this.retired = retired;
     }
 
-    Recovered run(long recoveryPoint, long logStartOffset) {
+    Recovered run(long recoveryPoint, long journalEnd, long logStartOffset) {
         long[] bases = listing.offsets(SegmentFiles.LOG);
         if (bases.length == 0) {
             if (recoveryPoint > logStartOffset) {
                 throw LogLoader.corrupt("no segment is left of a log that was synced up to " + recoveryPoint);
             }
             Segment empty = Segment.create(resources, listing.directory(), logStartOffset);
-            return new Recovered(List.of(empty), logStartOffset, true, false);
+            return new Recovered(List.of(empty), logStartOffset, true, false, -1, -1);
         }
         int firstChecked = firstChecked(bases, recoveryPoint);
         List<Segment> segments = trust(bases, firstChecked);
@@ -66,7 +69,9 @@ final class TailRecovery {
             }
             Segment segment = Segment.existing(resources, listing, bases[i]);
             int entry = i == firstChecked ? segment.trustedEntry(recoveryPoint) : -1;
-            sound = check(segment, entry, recoveryPoint);
+            // Compaction may have removed the batches that ended at the other offsets from a sealed segment.
+            long[] knownEnds = i + 1 < bases.length ? new long[] {bases[i + 1]} : new long[] {recoveryPoint, journalEnd};
+            sound = check(segment, entry, recoveryPoint, knownEnds);
             if (entry >= 0) {
                 checkedFrom = Math.min(recoveryPoint, segment.endOffset());
             }
@@ -76,7 +81,7 @@ final class TailRecovery {
         if (end < recoveryPoint) {
             throw LogLoader.corrupt("the log ends at " + end + " but was synced up to " + recoveryPoint);
         }
-        return new Recovered(segments, checkedFrom, end == recoveryPoint && !changed, changed);
+        return new Recovered(segments, checkedFrom, end == recoveryPoint && !changed, changed, lastBaseOffset, leaderEpoch);
     }
 
     private boolean follows(Segment previous, long baseOffset) {
@@ -121,17 +126,18 @@ final class TailRecovery {
         return index;
     }
 
-    private boolean check(Segment segment, int entry, long recoveryPoint) {
+    private boolean check(Segment segment, int entry, long recoveryPoint, long... knownEnds) {
         long size = segment.sizeBytes();
-        SegmentScan scan = new SegmentScan(segment, size, leaderEpoch);
+        SegmentScan scan = new SegmentScan(segment, size, leaderEpoch, knownEnds);
         boolean sound = scan.run(entry, config.indexIntervalBytes());
         if (entry >= 0 && segment.endOffset() < recoveryPoint) {
             // The scan from the index entry has ended below the recovery point. Either the index is wrong or synced
             // data is lost, so scan again from the segment's start.
-            scan = new SegmentScan(segment, size, leaderEpoch);
+            scan = new SegmentScan(segment, size, leaderEpoch, knownEnds);
             sound = scan.run(-1, config.indexIntervalBytes());
         }
         leaderEpoch = scan.leaderEpoch();
+        lastBaseOffset = Math.max(lastBaseOffset, scan.lastBaseOffset());
         if (!sound && segment.endOffset() < recoveryPoint) {
             throw LogLoader.corrupt("the batch after offset " + segment.endOffset() + " of " + segment
                     + " is damaged, although the log was synced up to " + recoveryPoint);

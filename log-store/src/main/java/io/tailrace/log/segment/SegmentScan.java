@@ -7,6 +7,7 @@ import io.tailrace.protocol.record.BatchLayout;
 import io.tailrace.protocol.record.BatchVerdict;
 import io.tailrace.protocol.record.RecordBatchView;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 
 /**
  * Validates the batches that a crash may have torn: framing, CRC-32C, increasing offsets, and leader epochs that do not
@@ -14,6 +15,9 @@ import java.nio.ByteBuffer;
  *
  * <p>The epochs are checked because a crash can bring back truncated batches with a valid CRC. They have a lower epoch
  * than the batches that replaced them.
+ *
+ * <p>The CRC does not cover the base offset, and one that is too high looks like a gap that compaction has left. So a
+ * batch after a gap is invalid if, without the gap, it would end at a known end offset or at the next batch.
  */
 public final class SegmentScan {
 
@@ -29,13 +33,17 @@ public final class SegmentScan {
     private final long fileBytes;
     private final RecordBatchView view = new RecordBatchView();
     private ByteBuffer chunk = ByteBuffer.allocateDirect(0);
+    private final long[] knownEnds;
     private int leaderEpoch;
+    private long lastBaseOffset = -1;
 
     /**
      * @param fileBytes the length of the file
      * @param leaderEpoch the epoch of the last batch before the segment, or -1
+     * @param knownEnds offsets at which a batch has ended
      */
-    public SegmentScan(Segment segment, long fileBytes, int leaderEpoch) {
+    public SegmentScan(Segment segment, long fileBytes, int leaderEpoch, long... knownEnds) {
+        this.knownEnds = knownEnds.clone();
         this.segment = segment;
         this.fileBytes = fileBytes;
         this.leaderEpoch = leaderEpoch;
@@ -44,6 +52,11 @@ public final class SegmentScan {
     /** Returns the leader epoch of the last valid batch. */
     public int leaderEpoch() {
         return leaderEpoch;
+    }
+
+    /** Returns the base offset of the last valid batch, or -1. */
+    public long lastBaseOffset() {
+        return lastBaseOffset;
     }
 
     /**
@@ -59,17 +72,35 @@ public final class SegmentScan {
         long expected = segment.baseOffset();
         long expectedLast = entry < 0 ? -1 : segment.lastOffsetAt(entry);
         long at = position;
+        int epochBefore = leaderEpoch;
+        long lastPosition = position;
+        long lastGap = 0;
         while (at < fileBytes) {
             int read = load(at);
             view.over(chunk, 0, read);
             int before = view.nextPosition();
             while (view.next()) {
                 if (BatchChecks.integrity(view) != BatchVerdict.VALID
-                        || view.baseOffset() < expected
                         || view.partitionLeaderEpoch() < leaderEpoch
                         || (expectedLast >= 0 && view.lastOffset() != expectedLast)) {
                     return false;
                 }
+                if (lastGap > 0 && view.baseOffset() == expected - lastGap) {
+                    // The previous batch is the damaged one, so index the segment again without it.
+                    SegmentScan shorter = new SegmentScan(segment, lastPosition, epochBefore);
+                    shorter.run(entry, indexIntervalBytes);
+                    leaderEpoch = shorter.leaderEpoch;
+                    lastBaseOffset = shorter.lastBaseOffset;
+                    return false;
+                }
+                lastGap = expectedLast >= 0 ? 0 : view.baseOffset() - expected;
+                if (view.baseOffset() < expected
+                        || view.baseOffset() - segment.baseOffset() > Integer.MAX_VALUE
+                        || (lastGap > 0 && isKnownEnd(view.nextOffset() - lastGap))) {
+                    return false;
+                }
+                lastPosition = segment.sizeBytes();
+                lastBaseOffset = view.baseOffset();
                 expectedLast = -1;
                 leaderEpoch = view.partitionLeaderEpoch();
                 segment.index(view, indexIntervalBytes);
@@ -81,6 +112,10 @@ public final class SegmentScan {
             at += view.nextPosition();
         }
         return true;
+    }
+
+    private boolean isKnownEnd(long offset) {
+        return Arrays.stream(knownEnds).anyMatch(end -> end == offset);
     }
 
     private int load(long at) {
