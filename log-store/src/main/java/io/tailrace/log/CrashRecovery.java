@@ -47,7 +47,8 @@ record CrashRecovery(LogState state, Staging staging, List<JournalEntry> entries
 
     /** Returns the end offset of the log's last journal entry, or 0 if it has none. */
     long journalEnd() {
-        return entries.isEmpty() || entries.getLast().sequence() <= state.tickets().journalFloor()
+        return entries.isEmpty()
+                        || entries.getLast().sequence() <= state.tickets().journalFloor()
                 ? 0
                 : entries.getLast().endOffset();
     }

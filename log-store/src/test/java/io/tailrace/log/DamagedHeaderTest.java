@@ -37,7 +37,9 @@ class DamagedHeaderTest {
                 fill();
                 shard.close();
                 flip(batch, bit);
-                assertThat(load().isCorrupt()).as("batch %d, bit %d", batch, bit).isTrue();
+                assertThat(load().isCorrupt())
+                        .as("batch %d, bit %d", batch, bit)
+                        .isTrue();
             }
         }
     }
@@ -49,7 +51,9 @@ class DamagedHeaderTest {
                 fill();
                 flip(batch, bit);
                 PartitionLog log = load();
-                assertThat(log.logEndOffset()).as("batch %d, bit %d", batch, bit).isEqualTo(2 * BATCHES);
+                assertThat(log.logEndOffset())
+                        .as("batch %d, bit %d", batch, bit)
+                        .isEqualTo(2 * BATCHES);
                 assertThat(Logs.values(log, 0, 2 * BATCHES, 1 << 20)).hasSize(2 * BATCHES);
             }
         }

@@ -30,7 +30,13 @@ final class TailRecovery {
      * @param lastBaseOffset the base offset of the last valid batch that was checked, or -1
      * @param lastEpoch the leader epoch in the header of that batch
      */
-    record Recovered(List<Segment> segments, long checkedFromOffset, boolean isClean, boolean isChanged, long lastBaseOffset, int lastEpoch) {}
+    record Recovered(
+            List<Segment> segments,
+            long checkedFromOffset,
+            boolean isClean,
+            boolean isChanged,
+            long lastBaseOffset,
+            int lastEpoch) {}
 
     private final ShardResources resources;
     private final SegmentListing listing;
@@ -70,7 +76,8 @@ final class TailRecovery {
             Segment segment = Segment.existing(resources, listing, bases[i]);
             int entry = i == firstChecked ? segment.trustedEntry(recoveryPoint) : -1;
             // Compaction may have removed the batches that ended at the other offsets from a sealed segment.
-            long[] knownEnds = i + 1 < bases.length ? new long[] {bases[i + 1]} : new long[] {recoveryPoint, journalEnd};
+            long[] knownEnds =
+                    i + 1 < bases.length ? new long[] {bases[i + 1]} : new long[] {recoveryPoint, journalEnd};
             sound = check(segment, entry, recoveryPoint, knownEnds);
             if (entry >= 0) {
                 checkedFrom = Math.min(recoveryPoint, segment.endOffset());
@@ -81,7 +88,8 @@ final class TailRecovery {
         if (end < recoveryPoint) {
             throw LogLoader.corrupt("the log ends at " + end + " but was synced up to " + recoveryPoint);
         }
-        return new Recovered(segments, checkedFrom, end == recoveryPoint && !changed, changed, lastBaseOffset, leaderEpoch);
+        return new Recovered(
+                segments, checkedFrom, end == recoveryPoint && !changed, changed, lastBaseOffset, leaderEpoch);
     }
 
     private boolean follows(Segment previous, long baseOffset) {

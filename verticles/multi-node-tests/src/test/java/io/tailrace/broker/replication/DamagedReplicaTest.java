@@ -172,6 +172,59 @@ class DamagedReplicaTest {
         assertThat(segment).hasSize(size);
     }
 
+    @Test
+    void anIntactReplicaTakesOverFromAnElectedLogThatCannotBeLoaded() throws Exception {
+        fill(2);
+        Path segment = segment(1);
+        crash(2);
+        crash(1);
+        long unused = controller.register(2, new Uuid(2, 2)); // after its crash, node 2 is not eligible
+        flip(segment, Files.size(segment) / 3 * 2 + 9, 1);
+
+        start(1, "1");
+        start(2, "2");
+
+        until(() -> partition().leader() == 2 && partition().isr().size() == 2);
+        assertThat(nodes.get(2).consumed(key)).isEqualTo(VALUES);
+        assertThat(end(1)).isEqualTo(3);
+    }
+
+    @Test
+    void aLogThatCannotBeLoadedIsKeptIfTheOtherLacksAcknowledgedRecords() throws Exception {
+        fill(1);
+        Path segment = segment(1);
+        crash(2);
+        until(() -> nodes.get(1).append(key, "d", 1, 3, 30_000).error() == Errors.NONE);
+        crash(1);
+        long size = Files.size(segment);
+        flip(segment, size - 2, 1);
+
+        start(2, "2");
+        start(1, "1");
+
+        until(() -> partition().leader() == PartitionImage.NO_LEADER);
+        assertThat(partition().isr()).containsExactly(1);
+        assertThat(segment).hasSize(size);
+    }
+
+    @Test
+    void aReplicaThatReturnsLateReplacesALogWithADamagedLastOffset() throws Exception {
+        fill(1);
+        Path segment = segment(1);
+        crash(2);
+        crash(1);
+        flip(segment, Files.size(segment) / 3 * 2 + 5, 1);
+
+        start(1, "1");
+        until(() -> partition().leader() == 1);
+        until(() -> partition().leader() == PartitionImage.NO_LEADER);
+        start(2, "2");
+
+        until(() -> partition().isr().size() == 2);
+        assertThat(List.of(end(1), end(2))).containsOnly(3L);
+        until(() -> nodes.get(partition().leader()).consumed(key).equals(VALUES));
+    }
+
     private void fill(int minInSync) {
         start(1, "1");
         start(2, "2");

@@ -331,7 +331,15 @@ final class HostedPartitions {
     /** Returns true if a failed replica must be reported to the controller; see {@link ReplicaRoles#isToBeReported}. */
     boolean isToBeReported(PartitionKey key, boolean isReadable, boolean isCorrupt) {
         HostedPartition hosted = byKey.get(key);
-        return (hosted == null || !isHeld(hosted)) && roles.isToBeReported(id(key), isReadable, isCorrupt);
+        return (hosted == null || !(isHeld(hosted) || awaitsSuccessor(hosted)))
+                && roles.isToBeReported(id(key), isReadable, isCorrupt);
+    }
+
+    /** Returns true if a report would end the search for an intact replica, and leave the partition without a leader. */
+    private boolean awaitsSuccessor(HostedPartition hosted) {
+        return hosted.log().isCorrupt()
+                && comparisons.isComparing(hosted)
+                && hosted.image().elr().isEmpty();
     }
 
     /** Returns true if the log is corrupt, but must stay as it is for now; see {@link CorruptLogHold}. */

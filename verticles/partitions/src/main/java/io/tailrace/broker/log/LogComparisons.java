@@ -13,6 +13,7 @@ import io.tailrace.cluster.metadata.ControllerRequest.ReportFailedReplicas;
 import io.tailrace.cluster.replication.ReplicaSet;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.disk.StorageException;
+import io.tailrace.log.epoch.EpochEnd;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -44,6 +45,9 @@ import org.slf4j.LoggerFactory;
  * replica to the ISR and then leaves the ISR itself. This is safe even if nothing was lost, because the successor has
  * every record of this node. A log that has diverged is never preferred, because its records may be uncommitted even if
  * their epoch is higher.
+ *
+ * <p>A node whose log is too damaged to load hands over in the same way, but only after all other replicas have
+ * responded. If none qualifies, the partition has no leader, and the comparison is repeated at the next election.
  *
  * <p>Confined to the shard's thread. One round of requests is in flight at a time.
  */
@@ -109,9 +113,9 @@ final class LogComparisons {
             return replicas.brokerEpochs().containsKey(node);
         }
 
-        /** Returns true if this node's log is gone. It then waits as long for nodes that are down as for active ones. */
+        /** Returns true if this node's log is gone or cannot be loaded. It then waits as long for nodes that are down as for active ones. */
         boolean hasLostLog() {
-            return partition.hasNewLog() && replicas.leaderEpoch() > 0;
+            return partition.log().isCorrupt() || (partition.hasNewLog() && replicas.leaderEpoch() > 0);
         }
 
         /** In epoch 0 no leader has crashed yet, so a new partition does not wait for nodes that are down. */
@@ -168,7 +172,8 @@ final class LogComparisons {
         if (elections.containsKey(partition)) {
             return update(partition, replicas);
         }
-        if (partition.wasInSync() || replicas.inSyncReplicas().size() > 1) {
+        if ((partition.wasInSync() && !partition.log().isCorrupt())
+                || replicas.inSyncReplicas().size() > 1) {
             return false;
         }
         Election election = new Election(partition, replicas);
@@ -194,6 +199,10 @@ final class LogComparisons {
         }
         election.replicas = replicas;
         return true;
+    }
+
+    boolean isComparing(HostedPartition partition) {
+        return elections.containsKey(partition);
     }
 
     /** Cancels the log comparison of a partition, because this node is no longer its elected leader. */
@@ -248,9 +257,9 @@ final class LogComparisons {
                     && election.proposal == null
                     && election.replicas.inSyncReplicas().size() == 1) {
                 compared.put(election, election.replicas);
+                CompareLogs.Part part = describe(election); // may find the log corrupt, which changes the peers
                 List<Integer> peers = peers(election);
                 election.results.clear();
-                CompareLogs.Part part = describe(election);
                 if (part != null) {
                     peers.forEach(node -> byNode.computeIfAbsent(node, first -> new LinkedHashMap<>())
                             .put(election, part));
@@ -272,7 +281,7 @@ final class LogComparisons {
     }
 
     /**
-     * Describes this node's log for the comparison. Returns null if the log is offline; the attempt to lead then fails
+     * Describes this node's log for the comparison. Returns null if its disk has failed; the attempt to lead then fails
      * and reports that.
      */
     private static CompareLogs.@Nullable Part describe(Election election) {
@@ -285,6 +294,18 @@ final class LogComparisons {
                     log.logEndOffset(),
                     last,
                     log.epochAt(last));
+        } catch (StorageException offline) {
+            return log.isCorrupt() ? describeCorrupt(election) : null;
+        }
+    }
+
+    /** Leaves out the last record, so that a replica counts as longer if it reaches the known end of this log. */
+    private static CompareLogs.@Nullable Part describeCorrupt(Election election) {
+        try {
+            EpochEnd end = election.partition.log().lastKnownEnd();
+            long last = end.endOffset() - 1;
+            return new CompareLogs.Part(
+                    election.partition.key(), election.replicas.leaderEpoch(), last, last, end.epoch());
         } catch (StorageException offline) {
             return null;
         }
@@ -316,6 +337,10 @@ final class LogComparisons {
     private void decide(Election election) {
         HostedPartition partition = election.partition;
         ReplicaSet replicas = election.replicas;
+        if (partition.log().isCorrupt()) {
+            replaceCorrupt(election);
+            return;
+        }
         if (election.isUndecided()) {
             if (SteadyClock.nowMs() - election.startMs < MAX_WAIT_MS) {
                 return;
@@ -340,12 +365,57 @@ final class LogComparisons {
                 partition.log().logEndOffset(),
                 longest.getValue().endOffset(),
                 longest.getKey());
+        handOver(election, longest.getKey());
+    }
+
+    /**
+     * Chooses the successor for a log that cannot be loaded. With {@code min.insync.replicas} above 1, another replica
+     * has each committed record, so the longest of their logs is complete. Otherwise it must reach the known end of this
+     * log.
+     */
+    private void replaceCorrupt(Election election) {
+        Map<Integer, CompareLogs.Result> results = election.results;
+        boolean allResponded = results.size() == election.replicas.replicas().size() - 1
+                && results.values().stream().allMatch(it -> it.error() == Errors.NONE);
+        boolean isComplete = election.replicas.minInSyncReplicas() > 1
+                && results.values().stream().allMatch(it -> it.endOffset() > 0);
+        var best = results.entrySet().stream()
+                .filter(it -> it.getValue().endOffset() > 0
+                        && (isComplete || it.getValue().isLonger()))
+                .max(Comparator.comparing((Map.Entry<Integer, CompareLogs.Result> it) ->
+                                it.getValue().isLonger())
+                        .thenComparing(BY_LENGTH)
+                        .thenComparing(it -> election.isActive(it.getKey())))
+                .orElse(null);
+        if (allResponded && best != null && election.isActive(best.getKey())) {
+            LOG.warn(
+                    "{}: the log cannot be loaded here. Node {}, whose log ends at {}, takes over as the leader. {}",
+                    election.partition.log().topicPartition(),
+                    best.getKey(),
+                    best.getValue().endOffset(),
+                    isComplete
+                            ? "It has all committed records"
+                            : "If this node has acknowledged later records just before it stopped, they are lost");
+            handOver(election, best.getKey());
+        } else if ((allResponded && best == null) || SteadyClock.nowMs() - election.startMs >= MAX_WAIT_MS) {
+            LOG.error(
+                    "{}: the log cannot be loaded here, and no other replica is known to be complete: {}",
+                    election.partition.log().topicPartition(),
+                    results);
+            elections.remove(election.partition);
+            lead.accept(election.partition, election.replicas); // fails, and the replica is reported
+        }
+    }
+
+    private void handOver(Election election, int successor) {
+        HostedPartition partition = election.partition;
+        ReplicaSet replicas = election.replicas;
         election.proposal = new IsrChange(
                 partition.key().topicId(),
                 partition.key().partition(),
                 replicas.leaderEpoch(),
                 replicas.partitionEpoch(),
-                List.of(member(nodeId, replicas), member(longest.getKey(), replicas)),
+                List.of(member(nodeId, replicas), member(successor, replicas)),
                 List.of());
     }
 
