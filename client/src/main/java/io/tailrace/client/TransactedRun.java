@@ -9,6 +9,7 @@ import io.tailrace.client.OnFailure.Step;
 import io.tailrace.client.Processing.Plan;
 import io.tailrace.client.internal.consume.AckLedger;
 import io.tailrace.client.internal.consume.GroupMember;
+import io.tailrace.client.internal.produce.MissingTopicException;
 import io.tailrace.client.internal.produce.Outgoing;
 import io.tailrace.client.internal.records.RawRecord;
 import io.tailrace.client.internal.runtime.Retries;
@@ -110,7 +111,7 @@ final class TransactedRun<L, W> {
 
     /** Returns true if another transaction may succeed. */
     private static boolean isRetriable(Throwable failure) {
-        return Retries.isRetriable(failure)
+        return Retries.isRetriable(failure) && !(failure instanceof MissingTopicException)
                 || failure instanceof CommitFailedException
                 || failure instanceof TransactionAbortableException
                 || failure instanceof OutOfOrderSequenceException;
@@ -174,6 +175,9 @@ final class TransactedRun<L, W> {
         } else if (open != null) {
             isAdvancing = true;
             boolean isTurnOver = startTasks(open, plan.parallelism());
+            if (!isTurnOver && isDeadlocked()) {
+                isTurnOver = startTasks(open, running.size() + 1);
+            }
             isAdvancing = false;
             if (isTurnOver || end.future().isComplete()) {
                 records.user().runOnContext(nextTurn -> advance());
@@ -188,6 +192,15 @@ final class TransactedRun<L, W> {
             isTicking = true;
             records.after(TICK, this::tick);
         }
+    }
+
+    /**
+     * Returns true if the parallelism is used up by calls that wait, after an abort, for earlier tasks to write again.
+     * One task must then start beyond the limit, before the empty transaction commits: no event would begin another.
+     */
+    private boolean isDeadlocked() {
+        return running.size() >= plan.parallelism()
+                && running.stream().allMatch(call -> !call.isAttached && call.isSending());
     }
 
     private @Nullable RunTransaction openTransaction() {
@@ -210,7 +223,8 @@ final class TransactedRun<L, W> {
             Backlog backlog = runnable.iterator().next();
             runnable.remove(backlog);
             Task task = backlog.peek(open.admission);
-            if (task != null && running.size() >= maxRunning && !running.contains(task.call)) {
+            // A task that has a call needs no new slot: its work is counted already, or only its outputs are written.
+            if (task != null && task.call == null && running.size() >= maxRunning) {
                 withoutSlot.add(backlog);
             } else if (task != null) {
                 backlog.start();
@@ -267,14 +281,6 @@ final class TransactedRun<L, W> {
             }
         }
         if (open != null && open.isOpen()) {
-            // Avoid a deadlock after an abort: calls that wait for an earlier task may use up the parallelism, so start
-            // one task beyond the limit.
-            if (running.size() >= plan.parallelism()
-                    && running.stream().allMatch(call -> !call.isAttached && call.isSending())) {
-                isAdvancing = true;
-                startTasks(open, running.size() + 1);
-                isAdvancing = false;
-            }
             open.sealIfFull();
             // Do not abort if the running work chains its sends. An abort restarts such work, so a slow call would
             // never finish.

@@ -11,13 +11,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.smallrye.mutiny.Uni;
 import io.tailrace.client.Membership;
 import io.tailrace.client.OnFailure;
+import io.tailrace.client.OpenTransaction;
+import io.tailrace.client.Processing;
 import io.tailrace.client.Producer;
 import io.tailrace.client.TailraceClient;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
@@ -54,6 +58,44 @@ class ExactlyOnceTest extends ProcessingFixture {
         write(0, "k", 2);
         awaitCommitted(3);
         assertThat(values("bills")).containsExactly("0", "1", "2");
+    }
+
+    /** The aborted transaction has a finished record, and a later call that waits for its send holds the only slot. */
+    @ParameterizedTest
+    @ValueSource(strings = {"records", "chained sends", "batches"})
+    void continuesAfterAnOutageInWhichWaitingCallsUseUpTheParallelism(String form) {
+        broker.createTopic("bills", 1);
+        IntStream.range(0, 6).forEach(i -> write(0, "k" + i, i));
+        TailraceClient hasty = client(options -> options.withDeliveryTimeout(Duration.ofMillis(300)));
+        Producer<String, String> bills = hasty.producer(strings(), strings());
+        CompletableFuture<Void> outageHasBegun = new CompletableFuture<>();
+        BiFunction<ConsumerRecord<String, String>, OpenTransaction<String, String>, Uni<?>> work = (order, tx) -> {
+            calls.incrementAndGet();
+            Uni<?> billed = Uni.createFrom()
+                    .completionStage(
+                            order.offset() < 2 ? CompletableFuture.completedFuture(null) : outageHasBegun.copy())
+                    .chain(() -> bill(order, tx));
+            return form.equals("chained sends")
+                    ? billed.chain(() -> tx.send(new ProducerRecord<>("audit", order.value())))
+                    : billed;
+        };
+        Processing<String, String> orders = consumer.process("g", "orders").inParallel(1);
+        run((form.equals("batches")
+                        ? orders.inTransactionalBatches(bills, 2, (batch, tx) -> Uni.combine()
+                                .all()
+                                .unis(batch.stream()
+                                        .map(order -> work.apply(order, tx))
+                                        .toList())
+                                .discardItems())
+                        : orders.byKey().inTransactions(bills, work))
+                .run());
+        await(() -> calls.get() > 2);
+        broker.setReachable(false);
+        outageHasBegun.complete(null);
+        pause(1_500);
+        broker.setReachable(true);
+        awaitCommitted(6);
+        assertThat(values("bills")).containsExactlyInAnyOrder("0", "1", "2", "3", "4", "5");
     }
 
     @Test
