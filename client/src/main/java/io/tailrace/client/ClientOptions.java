@@ -36,7 +36,7 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 maxPendingBytes,
                 maxFetchBytes,
                 security,
-                true));
+                AutoCreate.ALWAYS));
     }
 
     /** Returns the default options for these brokers, given as {@code host:port} and separated by commas. */
@@ -51,7 +51,7 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 32 << 20,
                 8 << 20,
                 ClientSecurity.none(),
-                true));
+                AutoCreate.ALWAYS));
     }
 
     /** Returns the {@code host:port} of the brokers to contact first. The client discovers the others through them. */
@@ -98,10 +98,18 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
 
     /**
      * Returns true if reading a topic that does not exist creates it, provided that the brokers allow that. The default
-     * is true, as for {@code allow.auto.create.topics} in Kafka's consumer. Writing is not affected.
+     * is true, as for {@code allow.auto.create.topics} in Kafka's consumer.
      */
     public boolean autoCreateTopics() {
-        return values.autoCreateTopics;
+        return values.autoCreateTopics == AutoCreate.ALWAYS;
+    }
+
+    /**
+     * Returns true if writing to a topic that does not exist creates it, provided that the brokers allow that. Only
+     * {@link #withAutoCreateTopics} turns this off; {@code allow.auto.create.topics} is a consumer's property.
+     */
+    public boolean autoCreateTopicsOnWrite() {
+        return values.autoCreateTopics != AutoCreate.NEVER;
     }
 
     /** Returns the compression as this client's own enum, which does not depend on the version of kafka-clients. */
@@ -234,8 +242,15 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 values.autoCreateTopics));
     }
 
-    /** With false, {@code read} and {@code readToEnd} fail for a missing topic, and members of a group wait for it. */
+    /**
+     * With false, only {@link Admin} creates topics. Sends, dead letters, {@code read} and {@code readToEnd} fail for a
+     * missing topic, and members of a group wait for it.
+     */
     public ClientOptions withAutoCreateTopics(boolean isAllowed) {
+        return withAutoCreate(isAllowed ? AutoCreate.ALWAYS : AutoCreate.NEVER);
+    }
+
+    ClientOptions withAutoCreate(AutoCreate when) {
         return new ClientOptions(new Values(
                 values.bootstrapServers,
                 values.clientId,
@@ -246,7 +261,7 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 values.maxPendingBytes,
                 values.maxFetchBytes,
                 values.security,
-                isAllowed));
+                when));
     }
 
     @Override
@@ -264,6 +279,13 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
         return values.toString().replaceFirst("Values", "ClientOptions");
     }
 
+    /** The calls that create a missing topic. */
+    enum AutoCreate {
+        ALWAYS,
+        ON_WRITE,
+        NEVER
+    }
+
     private record Values(
             List<String> bootstrapServers,
             String clientId,
@@ -274,7 +296,7 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
             long maxPendingBytes,
             int maxFetchBytes,
             ClientSecurity security,
-            boolean autoCreateTopics) {
+            AutoCreate autoCreateTopics) {
 
         private Values {
             bootstrapServers = List.copyOf(bootstrapServers);

@@ -70,7 +70,10 @@ public final class KafkaProperties {
                 .withDeliveryTimeout(duration("delivery.timeout.ms", options.deliveryTimeout()))
                 .withMaxBatchBytes(read("batch.size", options.maxBatchBytes(), Integer::valueOf))
                 .withMaxPendingBytes(read("buffer.memory", options.maxPendingBytes(), Long::valueOf))
-                .withAutoCreateTopics(read("allow.auto.create.topics", true, Boolean::valueOf))
+                .withAutoCreate(
+                        read("allow.auto.create.topics", true, Boolean::valueOf)
+                                ? ClientOptions.AutoCreate.ALWAYS
+                                : ClientOptions.AutoCreate.ON_WRITE)
                 .withMaxFetchBytes(read("fetch.max.bytes", options.maxFetchBytes(), Integer::valueOf));
     }
 

@@ -165,12 +165,22 @@ public final class Writer implements Lifecycle.Part {
             lifecycle.isWriting(this);
         }
         pendingBytes += record.sizeBytes;
-        Future<TopicView> topic = brokers.topic(record.topic, true);
+        Future<TopicView> topic = topic(record.topic);
         if (topic.succeeded()) {
             enqueue(record, topic.result(), true);
         } else {
             topic.onSuccess(found -> enqueue(record, found, true)).onFailure(cause -> fail(record, cause));
         }
+    }
+
+    private Future<TopicView> topic(String name) {
+        Future<TopicView> topic = brokers.topic(name, options.autoCreateTopicsOnWrite());
+        return topic.succeeded() || options.autoCreateTopicsOnWrite()
+                ? topic
+                : topic.recover(failure -> Future.failedFuture(
+                        failure instanceof UnknownTopicOrPartitionException
+                                ? new MissingTopicException(name)
+                                : failure));
     }
 
     private @Nullable Throwable refusal(Outgoing record) {
@@ -252,7 +262,7 @@ public final class Writer implements Lifecycle.Part {
         int partition = record.partition != null ? record.partition : choose(record, partitions);
         if (partition >= partitions && mayBeNew) {
             brokers.forget(record.topic);
-            brokers.topic(record.topic, true)
+            topic(record.topic)
                     .onSuccess(newer -> enqueue(record, newer, false))
                     .onFailure(cause -> fail(record, cause));
             return;
@@ -351,7 +361,7 @@ public final class Writer implements Lifecycle.Part {
                 lose(queue, new TimeoutException("not confirmed in time by the leader of " + queue.partition()));
             } else if (leader == null) {
                 queue.again();
-                brokers.topic(queue.partition().topic(), true).onComplete(known -> sendLater(queue));
+                topic(queue.partition().topic()).onComplete(known -> sendLater(queue));
             } else if (leader < 0) {
                 retry(queue);
             } else {
@@ -375,7 +385,12 @@ public final class Writer implements Lifecycle.Part {
                     }
                     send(queue);
                 })
-                .onFailure(failure -> fail(queue.abandon(), failure));
+                .onFailure(failure -> {
+                    if (failure instanceof UnknownTopicOrPartitionException) {
+                        brokers.forget(queue.partition().topic()); // the topic may have been deleted
+                    }
+                    fail(queue.abandon(), failure);
+                });
     }
 
     /** Makes each partition register with the next transaction before its first batch. */

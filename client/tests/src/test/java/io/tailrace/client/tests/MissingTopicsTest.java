@@ -1,26 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.tests;
 
+import static io.tailrace.client.OnFailure.deadLetter;
 import static io.tailrace.client.RecordFormat.strings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.smallrye.mutiny.Multi;
+import io.smallrye.mutiny.Uni;
 import io.smallrye.mutiny.helpers.test.AssertSubscriber;
+import io.tailrace.client.ClientOptions;
+import io.tailrace.client.Consumer;
 import io.tailrace.client.KafkaProperties;
 import io.tailrace.client.Membership;
+import io.tailrace.client.Producer;
 import io.tailrace.client.Start;
 import io.tailrace.client.TailraceClient;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Streams of a topic that does not exist, as after a typing error, or no longer exists. */
+/** Streams of, and writes to, a topic that does not exist, as after a typing error, or no longer exists. */
 class MissingTopicsTest extends InMemoryFixture {
 
     @ParameterizedTest
@@ -57,6 +66,75 @@ class MissingTopicsTest extends InMemoryFixture {
 
         write("pen");
         awaitCommitted(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"send", "sendAll", "transaction", "dead letter", "transactional output", "transactional letter"})
+    void withoutAutomaticCreationAWriteFailsAndNamesTheTopic(String form) {
+        write("pen");
+        TailraceClient strict = strictClient();
+        Producer<String, String> sender = strict.producer(strings(), strings());
+        Consumer<String, String> reader = strict.consumer(strings(), strings());
+        ProducerRecord<String, String> record = new ProducerRecord<>("daed", "x");
+        Uni<Void> refused = Uni.createFrom().failure(new IllegalStateException("refused"));
+        Uni<?> writing =
+                switch (form) {
+                    case "send" -> sender.send(record);
+                    case "sendAll" -> sender.sendAll(Multi.createFrom().item(record));
+                    case "transaction" -> sender.inTransaction(tx -> tx.send(record));
+                    case "dead letter" ->
+                        reader.process(group, orders, order -> refused)
+                                .onFailure(deadLetter("daed"))
+                                .run();
+                    case "transactional output" ->
+                        reader.process(group, orders)
+                                .inTransactions(sender, (order, tx) -> tx.send(record))
+                                .run();
+                    default ->
+                        reader.process(group, orders)
+                                .onFailure(deadLetter("daed"))
+                                .inTransactions(sender, (order, tx) -> refused)
+                                .run();
+                };
+
+        assertThatThrownBy(() -> await(writing)).hasMessageContaining("there is no topic daed");
+        assertThat(await(client.admin().topics())).doesNotContain("daed");
+    }
+
+    @Test
+    void withoutAutomaticCreationAProcessingEndsIfItsOutputTopicIsDeleted() {
+        broker.createTopic("bills", 1);
+        write("pen");
+        Producer<String, String> bills = strictClient().producer(strings(), strings());
+        CompletableFuture<Void> ended = consumer.process(group, orders)
+                .inTransactions(bills, (order, tx) -> tx.send(new ProducerRecord<>("bills", order.value())))
+                .run()
+                .subscribeAsCompletionStage();
+        awaitCommitted(1);
+
+        broker.deleteTopic("bills");
+        write("ink");
+
+        assertThatThrownBy(() -> await(Uni.createFrom().completionStage(ended)))
+                .hasMessageContaining("there is no topic bills");
+        assertThat(await(client.admin().topics())).doesNotContain("bills");
+    }
+
+    @Test
+    void theConsumerPropertyDoesNotAffectProducers() {
+        Map<String, String> properties = Map.of("bootstrap.servers", address(), "allow.auto.create.topics", "false");
+        producer = TailraceClient.create(
+                        vertx, new KafkaProperties(properties).options().withClientId("billing"))
+                .producer(strings(), strings());
+        send("k", "pen");
+        assertThat(values(orders)).containsExactly("pen");
+    }
+
+    private TailraceClient strictClient() {
+        return TailraceClient.create(
+                vertx,
+                ClientOptions.of(address()).withAutoCreateTopics(false).withDeliveryTimeout(Duration.ofMillis(500)));
     }
 
     @Test

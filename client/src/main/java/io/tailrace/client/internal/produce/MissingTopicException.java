@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.internal.produce;
+
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+
+/** A record's topic does not exist, and the client's options forbid creating it. Another transaction would fail too. */
+public final class MissingTopicException extends UnknownTopicOrPartitionException {
+
+    private static final long serialVersionUID = 1L;
+
+    MissingTopicException(String topic) {
+        super("there is no topic " + topic + ", and this client does not create topics automatically");
+    }
+}
