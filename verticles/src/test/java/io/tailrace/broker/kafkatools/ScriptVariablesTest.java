@@ -100,7 +100,7 @@ final class ScriptVariablesTest {
         return Command.of(Stream.concat(Stream.of(home.resolve("bin/tailrace").toString()), Stream.of(words))
                         .toList())
                 .env("JAVA_HOME", home.toString())
-                .env("CACHE_DIRECTORY", home.resolve("release").toString()) // no folder, so no archive is made
+                .env("CACHE_DIRECTORY", "/dev/null") // no folder, so no archive is made
                 .env(variables);
     }
 }
