@@ -8,6 +8,7 @@ import { CsvParser } from './csv.js';
 
 const SEPARATORS = [',', ';', '\t', '|'];
 const SAMPLE_ROWS = 100;
+const NUMBER = /^[-+]?\d[\d.,:/TZ +-]*$/;
 
 /** The first columns of a file that the console has saved. Further ones repeat fields of the value. */
 const SAVED = ['partition', 'offset', 'timestamp', 'key', 'value', 'headers'];
@@ -23,13 +24,14 @@ const SAVED = ['partition', 'offset', 'timestamp', 'key', 'value', 'headers'];
 export async function* tableRows(parts, head, isCut, headerLine, notes) {
   const declared = /^"?sep=([^\r\n])/i.exec(head)?.[1];
   const firstLine = Math.max(declared ? 2 : 1, headerLine ?? 0);
-  const { separator, rows } = (declared ? [declared] : SEPARATORS)
+  const { separator, all, rows } = (declared ? [declared] : SEPARATORS)
     .map((it) => {
       const all = sample(head, isCut, it).filter((row) => row.line >= firstLine);
       const from = all.findIndex((row, i) => extent(row) > 0 && (headerLine !== undefined || !isTitle(row, all.slice(i + 1))));
-      return { separator: it, rows: from < 0 ? [] : all.slice(from).filter((row) => extent(row) > 0) };
+      return { separator: it, all, rows: from < 0 ? [] : all.slice(from).filter((row) => extent(row) > 0) };
     })
-    .reduce((best, it) => (score(it.rows) > score(best.rows) ? it : best));
+    .reduce((best, it) => (score(it.rows, headerLine) > score(best.rows, headerLine) ? it : best));
+  if (headerLine === undefined && rows.length > 0) checkHeaderIsClear(all, rows);
   const parser = new CsvParser(separator);
   /** @type {ReturnType<typeof columnsOf> | undefined} */
   let toRow;
@@ -67,18 +69,58 @@ function extent(row) {
   return row.cells.findLastIndex(Boolean) + 1;
 }
 
-/** A title is narrower than the table. With several cells, it must also be a comment or stand above an empty row. @param {Cells} row @param {Cells[]} below */
+/** Returns how many of the names "key" and "value" a row has. @param {Cells} row */
+function usualNames(row) {
+  return ['key', 'value'].filter((name) => row.cells.some((it) => it?.toLowerCase() === name)).length;
+}
+
+/**
+ * A title is narrower than the table. With several cells, it must also be a comment or stand above an empty row. Above an empty row and the names
+ * "key" and "value", it can have any width.
+ *
+ * @param {Cells} row
+ * @param {Cells[]} below
+ */
 function isTitle(row, below) {
   const first = row.cells[0] ?? '';
   if (extent(row) === 1) return first.toLowerCase() !== 'value' && below.some((it) => extent(it) > 1);
   const next = below.find((it) => extent(it) > 0);
-  return next !== undefined && extent(row) < extent(next) && (next !== below[0] || first.startsWith('#'));
+  if (next === undefined || (next === below[0] && !first.startsWith('#'))) return false;
+  return extent(row) < extent(next) || (usualNames(next) === 2 && usualNames(row) < 2);
 }
 
-/** The best separator gives the most rows with the width of the header, and then the widest header. @param {Cells[]} rows */
-function score(rows) {
+/** Throws if another line could be the header as well. @param {Cells[]} all the first rows of the file @param {Cells[]} rows those of the table */
+function checkHeaderIsClear(all, rows) {
+  const [header, ...data] = rows;
+  const at = all.indexOf(header);
+  const hasText = (/** @type {number} */ i) => i >= 0 && i < all.length && extent(all[i]) > 0;
+  const named = rows.find((it) => usualNames(it) === 2);
+  if (named && named !== header) throw ambiguous(header, named);
+  if (usualNames(header) > 0 || (data.length > 0 && header.cells.some((_, i) => data.every((it) => NUMBER.test(it.cells[i] ?? ''))))) return;
+  // The skipped lines may be the beginning of a single column, whose text has separators.
+  const above = all[at - 1];
+  if (hasText(at - 1) && above.cells.length === 1 && !above.cells[0]?.startsWith('#')) throw ambiguous(all.find((it) => extent(it) > 0) ?? above, header);
+  // An empty row sets this one apart from a table that may have its own header.
+  if (data.length > 1 && extent(header) > 1 && !hasText(at + 1) && hasText(all.indexOf(data[0]) + 1)) throw ambiguous(header, data[0]);
+}
+
+/** @param {Cells} first @param {Cells} second */
+function ambiguous(first, second) {
+  return new Error(`line ${first.line} may be the header or a title; set the header line to ${first.line} if it is the header, or to ${second.line} if the table begins there`);
+}
+
+/**
+ * The best separator gives the most rows with the width of the header, and then the widest header. Below a chosen header of one cell, it splits the
+ * fewest rows.
+ *
+ * @param {Cells[]} rows
+ * @param {number | undefined} headerLine
+ */
+function score(rows, headerLine) {
   const width = rows[0]?.cells.length ?? 0;
-  return width < 2 ? 0 : rows.filter((it) => it.cells.length >= width && extent(it) <= width).length * 1000 + Math.min(extent(rows[0]), 999);
+  const fitting = rows.filter((it) => it.cells.length >= width && extent(it) <= width).length;
+  if (width < 2) return headerLine ? fitting : 0;
+  return fitting * 1000 + Math.min(extent(rows[0]), 999);
 }
 
 /**
@@ -90,7 +132,7 @@ function score(rows) {
  */
 function columnsOf(header, rows, headerLine) {
   const given = header.cells.map((it) => (headerLine === 0 ? null : it?.trim() || null));
-  const number = given.find((it) => it && /^[-+]?\d[\d.,:/TZ +-]*$/.test(it));
+  const number = given.find((it) => it && NUMBER.test(it));
   if (number && headerLine === undefined) throw new Error(`line ${header.line} does not look like a header, as it has "${number}"; set the header line to ${header.line} if it is one, or to 0 if there is none`);
   const isSaved = SAVED.every((name, i) => given[i]?.toLowerCase() === name);
   // Spreadsheets also save columns that are formatted but empty.

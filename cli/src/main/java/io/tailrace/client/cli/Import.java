@@ -146,7 +146,9 @@ final class Import {
             });
         } catch (CommandException rejected) {
             notes.forEach(call.err()::println);
-            throw new CommandException(rejected.getMessage() + " (nothing is written)", rejected);
+            // The reader's messages are those of the console, where the option is a field.
+            String message = String.valueOf(rejected.getMessage()).replace("set the header line", "set --header-line");
+            throw new CommandException(message + " (nothing is written)", rejected);
         }
     }
 

@@ -11,9 +11,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the separator and the header of a table, and checks its rows against the header. */
@@ -60,13 +62,16 @@ final class TableRows implements Row.Source {
         List<Cells> bestRows = sample(head, isCut, best);
         for (int i = 1; i < separators.length(); i++) {
             List<Cells> rows = sample(head, isCut, separators.charAt(i));
-            if (score(rows) > score(bestRows)) {
+            if (score(table(rows)) > score(table(bestRows))) {
                 best = separators.charAt(i);
                 bestRows = rows;
             }
         }
-        this.sample = bestRows;
+        this.sample = table(bestRows);
         this.parser = new CsvParser(in, best);
+        if (headerLine == null && !sample.isEmpty()) {
+            checkHeaderIsClear(bestRows, sample);
+        }
     }
 
     private List<Cells> sample(String head, boolean isCut, char separator) throws IOException {
@@ -82,6 +87,11 @@ final class TableRows implements Row.Source {
         } catch (CommandException unreadable) {
             // If this is the right separator, reading the whole file reports the error.
         }
+        return rows;
+    }
+
+    /** Returns the rows without titles and empty ones. */
+    private List<Cells> table(List<Cells> rows) {
         return IntStream.range(0, rows.size())
                 .filter(i -> rows.get(i).extent() > 0)
                 .dropWhile(i -> headerLine == null && isTitle(rows.get(i), rows.subList(i + 1, rows.size())))
@@ -89,7 +99,17 @@ final class TableRows implements Row.Source {
                 .toList();
     }
 
-    /** A title is narrower than the table. With several cells, it must also be a comment or stand above an empty row. */
+    /** Returns how many of the names "key" and "value" a row has. */
+    private static long usualNames(Cells row) {
+        return Stream.of("key", "value")
+                .filter(name -> row.cells().stream().anyMatch(name::equalsIgnoreCase))
+                .count();
+    }
+
+    /**
+     * A title is narrower than the table. With several cells, it must also be a comment or stand above an empty row.
+     * Above an empty row and the names "key" and "value", it can have any width.
+     */
     private static boolean isTitle(Cells row, List<Cells> below) {
         String first = Objects.requireNonNullElse(row.cells().getFirst(), "");
         if (row.extent() == 1) {
@@ -98,17 +118,71 @@ final class TableRows implements Row.Source {
         return below.stream()
                 .filter(it -> it.extent() > 0)
                 .limit(1)
-                .anyMatch(next ->
-                        row.extent() < next.extent() && (below.getFirst().extent() == 0 || first.startsWith("#")));
+                .filter(next -> below.getFirst().extent() == 0 || first.startsWith("#"))
+                .anyMatch(next -> row.extent() < next.extent() || (usualNames(next) == 2 && usualNames(row) < 2));
     }
 
-    /** The best separator gives the most rows with the width of the header, and then the widest header. */
-    private static long score(List<Cells> rows) {
+    /**
+     * Throws if another line could be the header as well.
+     *
+     * @param all the first rows of the file
+     * @param rows those of the table
+     */
+    private static void checkHeaderIsClear(List<Cells> all, List<Cells> rows) {
+        Cells header = rows.getFirst();
+        List<Cells> data = rows.subList(1, rows.size());
+        int at = all.indexOf(header);
+        IntPredicate hasText = i -> i >= 0 && i < all.size() && all.get(i).extent() > 0;
+        Cells named = rows.stream().filter(it -> usualNames(it) == 2).findFirst().orElse(header);
+        if (named.line() != header.line()) {
+            throw ambiguous(header, named);
+        }
+        if (usualNames(header) > 0 || IntStream.range(0, header.cells().size()).anyMatch(i -> areNumbers(data, i))) {
+            return;
+        }
+        // The skipped lines may be the beginning of a single column, whose text has separators.
+        if (hasText.test(at - 1)
+                && all.get(at - 1).cells().size() == 1
+                && !text(all.get(at - 1), 0).startsWith("#")) {
+            throw ambiguous(all.stream().filter(it -> it.extent() > 0).findFirst().orElseThrow(), header);
+        }
+        // An empty row sets this one apart from a table that may have its own header.
+        if (data.size() > 1
+                && header.extent() > 1
+                && !hasText.test(at + 1)
+                && hasText.test(all.indexOf(data.getFirst()) + 1)) {
+            throw ambiguous(header, data.getFirst());
+        }
+    }
+
+    private static boolean areNumbers(List<Cells> rows, int column) {
+        return !rows.isEmpty() && rows.stream().allMatch(it -> NUMBER.matcher(text(it, column)).matches());
+    }
+
+    private static String text(Cells row, int column) {
+        return row.hasText(column) ? Objects.requireNonNull(row.cells().get(column)) : "";
+    }
+
+    private static CommandException ambiguous(Cells first, Cells second) {
+        return Row.invalid(
+                first.line(),
+                "may be the header or a title; set the header line to " + first.line() + " if it is the header, or to "
+                        + second.line() + " if the table begins there");
+    }
+
+    /**
+     * The best separator gives the most rows with the width of the header, and then the widest header. Below a chosen
+     * header of one cell, it splits the fewest rows.
+     */
+    private long score(List<Cells> rows) {
         int width = rows.isEmpty() ? 0 : rows.getFirst().cells().size();
         long fitting = rows.stream()
                 .filter(it -> it.cells().size() >= width && it.extent() <= width)
                 .count();
-        return width < 2 ? 0 : fitting * 1000 + Math.min(rows.getFirst().extent(), 999);
+        if (width < 2) {
+            return headerLine != null && hasHeader ? fitting : 0;
+        }
+        return fitting * 1000 + Math.min(rows.getFirst().extent(), 999);
     }
 
     @Override
