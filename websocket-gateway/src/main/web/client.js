@@ -30,6 +30,9 @@ const HOPEFUL_ATTEMPTS = 4;
 /** The token is renewed when a tenth of its lifetime is left, but at most this long before it expires. */
 const RENEWAL_MS = 60_000;
 
+/** The token function is called again if it has not settled within this time, as its request may hang for minutes. */
+const TOKEN_MS = 10_000;
+
 /** How often a client that was admitted before retries if it gets no valid token. With the backoff, that takes about a minute. */
 const TOKEN_RETRIES = 10;
 
@@ -566,7 +569,7 @@ class Tailrace {
   #hello(fields, onSent = () => {}) {
     const greeting = (this.#greeting = {});
     greeting.done = new Promise((resolve, reject) => Object.assign(greeting, { resolve, reject }));
-    this.#getToken().then((token) => {
+    this.#firstToken(greeting).then((token) => {
       if (this.#greeting !== greeting) return;
       if (this.#open && !token) return this.#greeted();
       greeting.token = token || undefined;
@@ -576,8 +579,20 @@ class Tailrace {
     return greeting.done;
   }
 
+  /** Calls the token function until a call settles or the greeting ends. Earlier calls still count, so a slow function works too. */
+  #firstToken(greeting) {
+    return new Promise((resolve, reject) => {
+      const call = () => {
+        greeting.timer = setTimeout(() => this.#greeting === greeting && call(), TOKEN_MS);
+        this.#getToken().then(resolve, reject);
+      };
+      call();
+    }).finally(() => clearTimeout(greeting.timer));
+  }
+
   #greeted(failure) {
     const greeting = this.#greeting;
+    clearTimeout(greeting?.timer);
     this.#greeting = undefined;
     if (failure === undefined) greeting?.resolve();
     else greeting?.reject(failure);

@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { deferred, push, serverThat, until } from './mock-server.js';
 
 Math.random = () => 0; // no backoff
@@ -131,4 +132,32 @@ test('refreshToken does not settle for a token that was requested before it', as
   await Promise.all([first, refreshed]);
   assert.deepEqual(it.accepted, ['news 1', 'news 2']);
   it.client.close();
+});
+
+// Like the fallback, this socket stays open without a "hello".
+test('a function that hangs is called again, and its first result counts', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const pass = async (ms) => {
+    t.mock.timers.tick(ms);
+    await setImmediate();
+  };
+  const [first, second, third, fourth] = Array.from({ length: 4 }, deferred);
+  const it = gateway([first.promise, second.promise, third.promise, fourth.promise]);
+  t.after(() => it.client.close());
+  const news = read(it.client.subscribe('news'));
+  await pass(0);
+  await pass(10_000);
+  assert.equal(it.calls, 2);
+  second.resolve('news 2');
+  first.reject(Object.assign(new Error('too late'), { retriable: false }));
+  assert.equal(await news, 'news');
+
+  const refreshed = it.client.refreshToken();
+  await pass(0);
+  await pass(10_000);
+  third.resolve('news 3');
+  fourth.resolve('news 4');
+  await refreshed;
+  await pass(30_000);
+  assert.deepEqual([it.calls, it.accepted, it.sockets.length], [4, ['news 2', 'news 3'], 1]);
 });
