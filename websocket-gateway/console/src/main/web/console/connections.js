@@ -12,7 +12,7 @@ import { visible } from './values.js';
 
 /**
  * @typedef {{ topic: string, kind: string, keys?: string[], keyCount?: number }} Subscription
- * @typedef {{ user: string, principal: string, host: string, node: number, transport: string, since: number, subscriptionCount: number, subscriptions: Subscription[] }} Connection
+ * @typedef {{ user: string, principal: string, issuer?: string | null, host: string, node: number, transport: string, since: number, subscriptionCount: number, subscriptions: Subscription[] }} Connection
  * @typedef {{ total: number, items: Connection[], partial: boolean, unreached: number[] }} Found
  */
 
@@ -84,18 +84,18 @@ function subscription({ topic, kind, keys = [], keyCount = 0 }) {
 }
 
 /** @param {Connection} connection @param {() => void} reload */
-function disconnect({ user, principal }, reload) {
+function disconnect({ user, principal, issuer }, reload) {
   const revoke = h('input', { type: 'checkbox', name: 'revoke' });
   ask({
     title: `Disconnect ${user}`,
     text: `Closes the connections of this user (as ${principal}) on all nodes. Pages reconnect while their token or password is valid.`,
-    fields: [h('label', { class: 'check' }, revoke, 'Also revoke the tokens that the user has now')],
+    fields: issuer ? [h('label', { class: 'check' }, revoke, `Also revoke the tokens that the user has now from ${issuer}`)] : [],
     action: 'Disconnect',
     kind: 'danger',
     submit: async () => {
-      const done = await api('connections/disconnect', { method: 'POST', body: { user, principal, revoke: revoke.checked } });
+      const done = await api('connections/disconnect', { method: 'POST', body: { user, principal, revoke: revoke.checked, ...(revoke.checked && issuer && { issuer }) } });
       const closed = `Closed ${count(done.disconnected)} ${plural(done.disconnected, 'connection')}`;
-      const tokens = !revoke.checked ? '' : done.revokedIssuers.length > 0 ? ', and revoked the tokens' : '; found no token to revoke';
+      const tokens = revoke.checked ? `, and revoked the tokens from ${done.revokedIssuers.join(', ')}` : '';
       reload();
       if (done.partial) throw new Error(`${closed}${tokens}, but the result is partial. ${missing(done.unreached)}`);
       toast(closed + tokens);

@@ -18,6 +18,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
@@ -213,8 +214,36 @@ final class ConnectionsIT {
             assertThat(send(rejected, "topics/chat/records", null).statusCode()).isEqualTo(401);
         }
         assertThat(objects(json(SHOP, "admin/pages", null).getJsonArray("rejections")))
+                .filteredOn(it -> !it.getString("user").equals("otto")) // of another test
                 .extracting(it -> it.getString("user") + " " + it.getBoolean("verified") + " " + it.getString("host"))
                 .containsExactlyInAnyOrder("zoe true " + VISITOR, "zoe false " + VISITOR, " false " + VISITOR);
+    }
+
+    @Test
+    void revokingAnOfflineUserNeedsTheIssuer() throws Exception {
+        String token = token("otto");
+        Map.of(
+                        "{'user':'otto','revoke':true}", "no token was revoked",
+                        "{'user':'otto','revoke':true,'issuer':'shpo'}", "shpo cannot issue tokens",
+                        "{'user':'otto','issuer':'shop'}", "issuer needs revoke")
+                .forEach((body, message) -> assertThat(body).satisfies(it -> {
+                    HttpResponse<String> response = send(SHOP, DISCONNECT, it);
+                    assertThat(response.statusCode()).as(response.body()).isEqualTo(400);
+                    assertThat(response.body()).contains(message);
+                }));
+        try (Socket socket = socket(token)) {
+            assertThat(objects(json(SHOP, "admin/connections?search=otto", null).getJsonArray("items")))
+                    .extracting(it -> it.getString("issuer"))
+                    .containsExactly("shop");
+            assertThat(socket.closed()).isNotDone();
+        }
+        Eventually.await()
+                .untilAsserted(() -> assertThat(connections(SHOP, "otto")).isEmpty());
+
+        JsonObject done = json(SHOP, DISCONNECT, "{'user':'otto','revoke':true,'issuer':'shop'}");
+
+        assertThat(done.getJsonArray("revokedIssuers")).containsExactly("shop");
+        assertThat(send(token, "topics/chat/records?last=1", null).statusCode()).isEqualTo(401);
     }
 
     @Test

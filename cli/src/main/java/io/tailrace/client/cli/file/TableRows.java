@@ -133,7 +133,8 @@ final class TableRows implements Row.Source {
         List<Cells> data = rows.subList(1, rows.size());
         int at = all.indexOf(header);
         IntPredicate hasText = i -> i >= 0 && i < all.size() && all.get(i).extent() > 0;
-        Cells named = rows.stream().filter(it -> usualNames(it) == 2).findFirst().orElse(header);
+        Cells named =
+                rows.stream().filter(it -> usualNames(it) == 2).findFirst().orElse(header);
         if (named.line() != header.line()) {
             throw ambiguous(header, named);
         }
@@ -144,7 +145,8 @@ final class TableRows implements Row.Source {
         if (hasText.test(at - 1)
                 && all.get(at - 1).cells().size() == 1
                 && !text(all.get(at - 1), 0).startsWith("#")) {
-            throw ambiguous(all.stream().filter(it -> it.extent() > 0).findFirst().orElseThrow(), header);
+            throw ambiguous(
+                    all.stream().filter(it -> it.extent() > 0).findFirst().orElseThrow(), header);
         }
         // An empty row sets this one apart from a table that may have its own header.
         if (data.size() > 1
@@ -156,7 +158,8 @@ final class TableRows implements Row.Source {
     }
 
     private static boolean areNumbers(List<Cells> rows, int column) {
-        return !rows.isEmpty() && rows.stream().allMatch(it -> NUMBER.matcher(text(it, column)).matches());
+        return !rows.isEmpty()
+                && rows.stream().allMatch(it -> NUMBER.matcher(text(it, column)).matches());
     }
 
     private static String text(Cells row, int column) {

@@ -6,6 +6,7 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.kafka.AdminException;
 import io.tailrace.gateway.presence.Connections;
 import io.tailrace.gateway.stream.EndUsers;
+import io.tailrace.gateway.wire.Jwt;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -20,7 +21,7 @@ import org.apache.kafka.common.resource.ResourceType;
 /** {@code /v1/admin/connections}: finds and closes a user's WebSockets and event streams on all nodes. */
 record ConnectionPages(EndUsers users) {
 
-    private static final Set<String> FIELDS = Set.of("user", "principal", "revoke");
+    private static final Set<String> FIELDS = Set.of("user", "principal", "revoke", "issuer");
 
     Future<JsonObject> list(AdminCall call) {
         require(call.visitor(), AclOperation.DESCRIBE, "listing connections needs Describe on the cluster");
@@ -52,7 +53,7 @@ record ConnectionPages(EndUsers users) {
         require(admin, AclOperation.ALTER, "disconnecting a user needs Alter on the cluster");
         // A misspelt field would otherwise disconnect more users, or revoke nothing.
         if (!FIELDS.containsAll(call.body().fieldNames())) {
-            throw AdminException.invalid("the only fields are user, principal and revoke");
+            throw AdminException.invalid("the only fields are user, principal, revoke and issuer");
         }
         String user = call.required("user", String.class);
         if (user.isEmpty()) {
@@ -60,6 +61,14 @@ record ConnectionPages(EndUsers users) {
         }
         String principal = Objects.requireNonNullElse(call.field("principal", String.class), "");
         boolean revokes = Boolean.TRUE.equals(call.field("revoke", Boolean.class));
+        String named = Objects.requireNonNullElse(call.field("issuer", String.class), "");
+        if (!named.isEmpty() && !revokes) {
+            throw AdminException.invalid("issuer needs revoke to be true");
+        }
+        if (!named.isEmpty() && Jwt.key(named, admin.access()).isEmpty()) {
+            throw AdminException.invalid(
+                    named + " cannot issue tokens; set issuer to the user as which your backend logs in");
+        }
         if (revokes && users.revocations().isFull()) {
             throw new AdminException(Errors.POLICY_VIOLATION, "too many users were revoked within a day");
         }
@@ -73,6 +82,14 @@ record ConnectionPages(EndUsers users) {
                     (principal.isEmpty() ? "" : "principal=" + principal + " ") + "connections=" + total + " unreached="
                             + unreached);
             JsonArray issuers = revokes ? closed.getJsonArray("issuers") : new JsonArray();
+            if (!named.isEmpty() && !issuers.contains(named)) {
+                issuers = issuers.copy().add(named);
+            }
+            if (revokes && issuers.isEmpty()) {
+                throw AdminException.invalid("no token was revoked, because no connection of " + user
+                        + " with a token was found (" + total + " without one closed); set issuer to the user as which"
+                        + " your backend logs in");
+            }
             return Future.all(issuers.stream()
                             .map(issuer -> revoke(admin, (String) issuer, user))
                             .toList())

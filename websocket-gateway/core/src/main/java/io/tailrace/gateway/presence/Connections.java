@@ -172,6 +172,7 @@ public final class Connections {
                 .put("transport", state.transport())
                 .put("since", state.sinceMs())
                 .put("expires", visitor.untilMs() == Visitor.FOREVER ? null : visitor.untilMs())
+                .put("issuer", visitor.token().map(Token::maker).orElse(null))
                 .put("subscriptionCount", all.size())
                 .put("subscriptions", new JsonArray(listed));
     }
