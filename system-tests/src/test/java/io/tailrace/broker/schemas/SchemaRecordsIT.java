@@ -276,7 +276,7 @@ final class SchemaRecordsIT {
                     .contains("\"value\":{\"id\":" + orderId + ",\"format\":\"AVRO\"");
         }
         try (Admin admin = broker.admin();
-                Socket socket = socket(token("{}"), "tailrace.v1.json")) {
+                Socket socket = socket(token("{\"groups\":[\"packers\"]}"), "tailrace.v1.json")) {
             admin.incrementalAlterConfigs(Map.of(
                             new ConfigResource(ConfigResource.Type.GROUP, "packers"),
                             List.of(new AlterConfigOp(
