@@ -226,7 +226,8 @@ public final class KafkaCluster implements AutoCloseable {
     }
 
     public Path data(int id) {
-        return dir.resolve("data" + id);
+        // Tests that compare files find a single broker's in the same place as those of a Tailrace node.
+        return dir.resolve(brokers == 1 && id == 1 ? "data" : "data" + id);
     }
 
     public Duration cpu(int id) {
