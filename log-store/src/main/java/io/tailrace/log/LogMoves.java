@@ -101,8 +101,10 @@ public final class LogMoves {
             LogDirectory logDir = logDirs.get(i);
             LogDirectories.Listing listing = listings.get(i);
             Stream<TopicPartition> empty = listing.foreign().stream()
-                    .filter(name -> disk.list(logDir.path().resolve(name)).isEmpty())
-                    .flatMap(name -> LogDirectories.partition(name).stream());
+                    .flatMap(name -> LogDirectories.partition(name).stream())
+                    .filter(owns)
+                    .filter(it ->
+                            disk.list(logDir.path().resolve(it.toString())).isEmpty());
             Stream.concat(listing.partitions().stream().map(LogDirectories.Found::partition), empty)
                     .filter(partition -> owns.test(partition) && !logs.containsKey(partition))
                     .forEach(torn -> wanted.put(

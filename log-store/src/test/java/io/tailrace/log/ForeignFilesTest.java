@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.log.disk.RealDisk;
+import io.tailrace.log.disk.SimDisk;
 import io.tailrace.log.disk.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,6 +51,19 @@ class ForeignFilesTest {
 
         assertThat(file).hasContent("mine");
         assertThat(foreign()).containsExactly(file.getParent());
+    }
+
+    /** The node may lack the permission to read it. */
+    @Test
+    void doesNotListADirectoryWithoutAPartitionsName() {
+        SimDisk plain = new SimDisk();
+        SimDisk withFolder = new SimDisk();
+        withFolder.createDirectories(data.resolve("backups"));
+
+        Logs.open(plain, data, Logs.SMALL);
+        Logs.open(withFolder, data, Logs.SMALL);
+
+        assertThat(withFolder.lists()).isEqualTo(plain.lists());
     }
 
     @Test
