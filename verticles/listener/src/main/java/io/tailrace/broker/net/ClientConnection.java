@@ -41,6 +41,27 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientConnection extends ChannelInboundHandlerAdapter {
 
+    /** The states of a connection. It may skip states, but never returns to an earlier one. */
+    enum State {
+        /** Requests are read and answered. */
+        OPEN,
+        /** The node shuts down. Requests are still answered, and the connection closes when it is idle. */
+        DRAINING,
+        /** Nothing more is read or written, but Netty has not yet reported the channel as inactive. */
+        CLOSING,
+        /** All memory is released, except that of the requests whose handlers still run. */
+        CLOSED;
+
+        boolean canBecome(State next) {
+            return switch (this) {
+                case OPEN -> next == DRAINING || next == CLOSING || next == CLOSED;
+                case DRAINING -> next == CLOSING || next == CLOSED;
+                case CLOSING -> next == CLOSED;
+                case CLOSED -> false;
+            };
+        }
+    }
+
     /** A connection may always have this many bytes in running requests, so that small requests stay pipelined. */
     private static final int MIN_RUNNING_BYTES = 256 << 10;
 
@@ -69,9 +90,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     /** The frame bytes of the requests whose handlers have not finished. */
     private long runningBytes;
 
-    private boolean draining;
-    private boolean closing;
-    private boolean closed;
+    private State state = State.OPEN;
     private boolean inTurn;
     private boolean inRead;
 
@@ -102,7 +121,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext channel, Object bytes) {
         OpenConnection here = open;
-        if (here == null || closing || closeIfAbandoned(here)) {
+        if (here == null || isClosing() || closeIfAbandoned(here)) {
             ((ByteBuf) bytes).release();
             return;
         }
@@ -156,7 +175,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     /** Closes the connection if a timeout has expired, and resumes it if it was waiting for response memory. */
     void sweep(long nowMs) {
         OpenConnection here = open;
-        if (here == null || closing) {
+        if (here == null || isClosing()) {
             return;
         }
         here.outlet().settle();
@@ -170,7 +189,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         if (!gate.isOpen() && here.hangUp().isAbandoned()) {
             close(here.channel());
         }
-        return closing;
+        return isClosing();
     }
 
     private void checkDeadlines(OpenConnection here, long nowMs) {
@@ -200,7 +219,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     /** Begins a graceful shutdown. The connection keeps serving requests until it is idle, and then closes. */
     void drain() {
-        draining = true;
+        if (state == State.OPEN) {
+            transitionTo(State.DRAINING);
+        }
         if (open != null) {
             AcceptGate.shut(open.channel().channel());
         }
@@ -210,7 +231,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     private void turn() {
         OpenConnection here = open;
-        if (here == null || closing || inTurn) {
+        if (here == null || isClosing() || inTurn) {
             return;
         }
         inTurn = true;
@@ -222,6 +243,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         if (!inRead) {
             here.outlet().flushSoon();
         }
+        assert checkInvariants();
     }
 
     private void workOrClose(OpenConnection here) {
@@ -243,9 +265,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
             start(here, frame);
             writeAnswered(here);
         }
-        if (draining && isQuiet(here)) {
+        if (state == State.DRAINING && isQuiet(here)) {
             if (gracefulClose.mayClose()) {
-                closing = true;
+                transitionTo(State.CLOSING);
                 here.outlet().end();
                 return;
             }
@@ -275,7 +297,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     private boolean mayStart(OpenConnection here) {
         int atOnce = here.state().authenticated() ? services.config().requests().inFlightCount() : 1;
-        return !closing
+        return !isClosing()
                 && inFlight.size() < atOnce
                 && isBelowByteShare()
                 && !gate.holds(Reason.THROTTLED)
@@ -338,11 +360,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
             finished(here, request, dispatcher.refusal());
             return;
         }
-        if (draining) {
+        if (state == State.DRAINING) {
             request.context().longPoll().end();
         }
         here.hangUp().onRequest(parsed);
-        boolean isRejected = gracefulClose.onRequest(parsed, draining);
+        boolean isRejected = gracefulClose.onRequest(parsed, state == State.DRAINING);
         Future<? extends ApiMessage> response =
                 isRejected ? GracefulClose.refusal() : dispatcher.handle(request, parsed, here.state());
         request.worked(System.nanoTime() - request.startedNanos());
@@ -360,7 +382,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void failed(OpenConnection here, InFlightRequest request, AbstractRequest parsed, Throwable failure) {
-        boolean isLoggedAlready = closing && ErrorResponses.isExpected(failure);
+        boolean isLoggedAlready = isClosing() && ErrorResponses.isExpected(failure);
         if (!GracefulClose.isRefusal(failure) && !isLoggedAlready) {
             services.failed(request, failure);
         }
@@ -380,7 +402,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         runningBytes -= request.frameBytes();
         services.deps().memory().frames().release(request.frameBytes());
         heap.settle(request.heapBytes());
-        if (closed) {
+        if (state == State.CLOSED) {
             drop(here, request);
         } else {
             here.clock().active();
@@ -394,7 +416,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
             throttle(here, request, response);
             return null;
         }
-        if (closing) {
+        if (isClosing()) {
             ResponseEncoder.discard(response, request.bodyVersion());
             return null;
         }
@@ -414,7 +436,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void writeAnswered(OpenConnection here) {
-        if (!closing) {
+        if (!isClosing()) {
             inFlight.drainTo(request -> write(here, request));
         }
     }
@@ -463,7 +485,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void decideReading(OpenConnection here) {
-        if (closing) {
+        if (isClosing()) {
             return;
         }
         boolean mayStart = mayStart(here);
@@ -493,17 +515,18 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     /** Stops reading and writing. {@link #end} runs when Netty reports the channel as inactive. */
     private void close(ChannelHandlerContext channel) {
-        closing = true;
+        if (!isClosing()) {
+            transitionTo(State.CLOSING);
+        }
         ChannelFuture unused = channel.close();
     }
 
     private void end() {
         OpenConnection here = open;
-        if (closed || here == null) {
+        if (state == State.CLOSED || here == null) {
             return;
         }
-        closing = true;
-        closed = true;
+        transitionTo(State.CLOSED);
         here.intake().close();
         if (waiting != null) {
             services.deps().memory().frames().release(waiting.readableBytes());
@@ -520,5 +543,28 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         services.closed(remote);
         services.apis().connectionClosed(here.state().id());
         onClosed.accept(this);
+        assert checkInvariants();
+    }
+
+    /** Returns true once the connection has stopped reading and writing. */
+    private boolean isClosing() {
+        return state == State.CLOSING || state == State.CLOSED;
+    }
+
+    private void transitionTo(State next) {
+        assert state.canBecome(next) : state + " cannot become " + next;
+        state = next;
+    }
+
+    /** Asserts what holds between two turns. Returns true, so that it can be called under {@code assert}. */
+    private boolean checkInvariants() {
+        if (state == State.CLOSED) {
+            assert inFlight.size() == 0 && waiting == null : "a closed connection holds requests";
+            assert runningBytes >= 0 : "a request was released twice";
+            return true;
+        }
+        long unanswered = inFlight.sum(request -> request.isAnswered() ? 0 : request.frameBytes());
+        assert runningBytes == unanswered : runningBytes + " bytes are counted, but " + unanswered + " are running";
+        return true;
     }
 }

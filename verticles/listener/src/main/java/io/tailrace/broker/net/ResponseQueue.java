@@ -4,6 +4,7 @@ package io.tailrace.broker.net;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 
 /**
  * Puts responses back into the order of their requests. Kafka's protocol promises that order, but handlers finish in any order.
@@ -45,6 +46,15 @@ final class ResponseQueue<R> {
     /** Visits all requests in flight, in order. */
     void forEach(Consumer<R> look) {
         inFlight.forEach(look);
+    }
+
+    /** Returns the sum of a value over all requests in flight. */
+    long sum(ToLongFunction<R> value) {
+        long sum = 0;
+        for (R request : inFlight) {
+            sum += value.applyAsLong(request);
+        }
+        return sum;
     }
 
     /** Returns the oldest request; there must be one. */
