@@ -32,7 +32,7 @@ final class Housekeeping {
     static final long CLEAN_UP_MS = 2_000;
 
     private final HostedPartitions partitions;
-    private final ColdReads coldReads;
+    private final ReadPipeline pipeline;
     private final Runnable onLogLost;
     private final TieredLogs tiered;
     private final long retentionCheckMs;
@@ -63,11 +63,11 @@ final class Housekeeping {
     Housekeeping(
             Vertx vertx,
             HostedPartitions partitions,
-            ColdReads coldReads,
+            ReadPipeline pipeline,
             ShardDependencies deps,
             long retentionCheckMs,
             long nowMs) {
-        this.coldReads = coldReads;
+        this.pipeline = pipeline;
         this.onLogLost = deps.onLogLost();
         this.tiered = new TieredLogs(vertx.getOrCreateContext(), partitions, deps.remoteStore());
         this.producerMemory = StateMemory.of(vertx, StateMemory.Kind.PRODUCERS);
@@ -94,7 +94,7 @@ final class Housekeeping {
         }
         if (!loading) {
             loading = true;
-            coldReads.beforeTrim(partitions.shardLog().toBeTrimmed(), () -> {
+            pipeline.beforeTrim(partitions.shardLog().toBeTrimmed(), () -> {
                 loading = false;
                 partitions.shardLog().tick(SteadyClock.nowMs());
             });

@@ -56,18 +56,18 @@ final class OffsetLookups {
         }
 
         void answer() {
-            coldReads.afterSearch(call, request, results);
+            pipeline.afterSearch(call, request, results);
         }
     }
 
-    private final ColdReads coldReads;
+    private final ReadPipeline pipeline;
     private final DeadlineWheel deadlines;
     private final HostedPartitions partitions;
     private final Lookups lookups;
     private final Set<Pending> pending = new LinkedHashSet<>();
 
-    OffsetLookups(ColdReads coldReads, DeadlineWheel deadlines, HostedPartitions partitions, Lookups lookups) {
-        this.coldReads = coldReads;
+    OffsetLookups(ReadPipeline pipeline, DeadlineWheel deadlines, HostedPartitions partitions, Lookups lookups) {
+        this.pipeline = pipeline;
         this.deadlines = deadlines;
         this.partitions = partitions;
         this.lookups = lookups;
@@ -81,7 +81,7 @@ final class OffsetLookups {
             pending.add(waiting);
             deadlines.add(waiting, nowMs + RETRY_MS);
         } else {
-            coldReads.afterSearch(call, request, reply.results());
+            pipeline.afterSearch(call, request, reply.results());
         }
     }
 

@@ -26,7 +26,7 @@ final class ParkedReads {
 
     private final Replies replies;
     private final DeadlineWheel deadlines;
-    private final ColdReads reader;
+    private final ReadPipeline pipeline;
     private final boolean followersServe;
 
     /**
@@ -51,10 +51,10 @@ final class ParkedReads {
     private final Set<ParkedRead> due = new LinkedHashSet<>();
 
     /** @param followersServe true if consumers read from followers, which then need each new high watermark at once */
-    ParkedReads(Replies replies, DeadlineWheel deadlines, ColdReads reader, boolean followersServe) {
+    ParkedReads(Replies replies, DeadlineWheel deadlines, ReadPipeline pipeline, boolean followersServe) {
         this.replies = replies;
         this.deadlines = deadlines;
-        this.reader = reader;
+        this.pipeline = pipeline;
         this.followersServe = followersServe;
     }
 
@@ -102,7 +102,7 @@ final class ParkedReads {
 
     /** Answers a read that does not wait for more records. */
     void answerNow(Call<?> call, Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts) {
-        reader.answer(call, request, hosted, verdicts);
+        pipeline.answer(call, request, hosted, verdicts);
     }
 
     void park(ParkedRead parked) {
@@ -121,7 +121,7 @@ final class ParkedReads {
         deadlines.cancel(parked);
         FollowerSession<ParkedPosition> session = parked.session();
         if (session == null) {
-            reader.answer(parked.call(), parked.request(), parked.partitions());
+            pipeline.answer(parked.call(), parked.request(), parked.partitions());
             return;
         }
         bySession.remove(session);
@@ -133,7 +133,7 @@ final class ParkedReads {
             parts.add(position.part());
         }
         @Nullable HostedPartition[] all = partitions.toArray(new HostedPartition[0]);
-        reader.answer(parked.call(), parked.request().of(parts), all);
+        pipeline.answer(parked.call(), parked.request().of(parts), all);
     }
 
     void onRelease(Call<?> call, ReleaseRead release) {

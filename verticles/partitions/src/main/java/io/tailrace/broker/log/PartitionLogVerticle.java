@@ -76,7 +76,7 @@ public final class PartitionLogVerticle extends VerticleBase {
     private DeadlineWheel deadlines;
     private Reads reads;
     private ParkedReads parked;
-    private ColdReads coldReads;
+    private ReadPipeline pipeline;
     private LeaderHost leaders;
     private BackPressure backPressure;
     private HostedPartitions partitions;
@@ -146,7 +146,7 @@ public final class PartitionLogVerticle extends VerticleBase {
         TouchedPartitions touched = new TouchedPartitions(recent);
         PageLoader loader = new PageLoader(shard, new SyncPriority(deps.meters()));
         RemoteReads remote = new RemoteReads(context, deps.remoteStore());
-        coldReads = new ColdReads(context, replies, reader, recent, loader, remote, new ColdReads.Shard() {
+        pipeline = new ReadPipeline(context, replies, reader, recent, loader, remote, new ReadPipeline.Host() {
             @Override
             public @Nullable HostedPartition find(PartitionKey partition) {
                 return partitions.find(partition, readClocks());
@@ -157,7 +157,7 @@ public final class PartitionLogVerticle extends VerticleBase {
                 PartitionLogVerticle.this.endTurn(readClocks());
             }
         });
-        parked = new ParkedReads(replies, deadlines, coldReads, rules.followersServe());
+        parked = new ParkedReads(replies, deadlines, pipeline, rules.followersServe());
         proposals = new IsrProposals(context, deps.controller(), rules.nodeId());
         leaders = new LeaderHost(replies, deadlines, touched, parked, proposals, windows, deps.meters());
         reads = new Reads(replies, leaders, parked, reader, windows, rules.followersServe());
@@ -177,7 +177,7 @@ public final class PartitionLogVerticle extends VerticleBase {
         backPressure = new BackPressure(windows, leaders, partitions, deps.meters());
         cleanables = new Cleanables(partitions);
         lookups = new Lookups(partitions, deps.directories());
-        offsets = new OffsetLookups(coldReads, deadlines, partitions, lookups);
+        offsets = new OffsetLookups(pipeline, deadlines, partitions, lookups);
         deletions = new Deletions(replies, deadlines, leaders, deps.controller());
         commit = new GroupCommit(
                 new GroupCommit.Dependencies(vertx, deps.meters(), helpers, this::onLogLost),
@@ -187,7 +187,7 @@ public final class PartitionLogVerticle extends VerticleBase {
                 parked,
                 followers,
                 partitions);
-        housekeeping = new Housekeeping(vertx, partitions, coldReads, deps, rules.retentionCheckMs(), nowMs);
+        housekeeping = new Housekeeping(vertx, partitions, pipeline, deps, rules.retentionCheckMs(), nowMs);
         moves = new DirectoryMoves(vertx, partitions, deps, this::idleTurn);
         recent.tick(nowMs);
         tickId = Metronome.setPeriodic(vertx, Housekeeping.CLEAN_UP_MS, () -> {
@@ -315,7 +315,7 @@ public final class PartitionLogVerticle extends VerticleBase {
             case Read read -> reads.onRead(call, read, partitions, nowMs);
             case ReleaseRead release -> parked.onRelease(call, release);
             case ListOffsets list ->
-                coldReads.beforeSearch(call, list, () -> offsets.onListOffsets(call, list, readClocks()));
+                pipeline.beforeSearch(call, list, () -> offsets.onListOffsets(call, list, readClocks()));
             case FindEpochEnds end -> replies.reply(call, lookups.epochEnd(end, nowMs));
             case CompareLogs compare -> replies.reply(call, ComparedLogs.compare(compare, partitions));
             case DeleteRecords delete -> deletions.onDelete(call, delete, partitions, nowMs);
@@ -431,7 +431,7 @@ public final class PartitionLogVerticle extends VerticleBase {
                 .compose(synced -> {
                     partitions.wakeAll();
                     parked.endSessions();
-                    return coldReads.close();
+                    return pipeline.close();
                 })
                 .compose(answered -> commit.idle())
                 .compose(synced -> {

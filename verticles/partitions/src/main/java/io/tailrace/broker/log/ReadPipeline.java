@@ -26,12 +26,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the reads of a shard without blocking its thread on the disk (docs/decisions/0044). A read of recently
- * written records ({@link RecentWrites}) is answered at once. Any other read is <em>cold</em>: the {@link PageLoader}
- * first loads the index and the records into the page cache on another thread. The shard then validates the read again,
- * because the log may have changed meanwhile. Records in the remote store are downloaded after that.
+ * Answers the reads of a shard without blocking its thread on the disk (docs/decisions/0044). Every fetch passes these
+ * steps, and skips those that it does not need:
+ *
+ * <ol>
+ *   <li><b>Plan</b> finds the <em>cold</em> parts: those whose records are not among the {@link RecentWrites}.
+ *   <li><b>Load</b> lets the {@link PageLoader} bring their files into the page cache, on another thread.
+ *   <li><b>Download</b> gets the records that only the remote store has.
+ *   <li><b>Reply</b> reads the records.
+ * </ol>
+ *
+ * <p>A read without cold parts is answered at once. Any other is validated again after each wait, because its logs may
+ * have changed meanwhile.
  */
-final class ColdReads {
+final class ReadPipeline {
 
     /**
      * The maximum number of partitions whose records one fetch loads from disk, because each keeps two files open
@@ -40,7 +48,7 @@ final class ColdReads {
     private static final int MAX_COLD_PARTS = 1_024;
 
     /** The operations of the shard that a read needs when it resumes after waiting for the disk. */
-    interface Shard {
+    interface Host {
         /**
          * Returns the partition, and reopens it if it was closed while the read waited. Returns null if it has no log
          * on this node.
@@ -52,23 +60,37 @@ final class ColdReads {
         void endTurn();
     }
 
+    /** What a read must load before it can go on. */
+    private static final class Plan {
+        /** The plan of a read that waits for no disk and postpones nothing. It is never changed. */
+        static final Plan NOTHING = new Plan();
+
+        final List<Prefetch> pages = new ArrayList<>(0);
+
+        /** The parts that get no records in this reply, because the earlier cold parts have used up its limits. */
+        final BitSet postponed = new BitSet(0);
+
+        /** True if some pages only serve to load a log into memory. Its records can be located only after that. */
+        boolean hasUnloadedLogs;
+    }
+
     private final Context context;
     private final Replies replies;
     private final PartitionReader reader;
     private final RecentWrites recent;
     private final PageLoader loader;
     private final RemoteReads remote;
-    private final Shard shard;
+    private final Host shard;
     private final Set<Future<Void>> loading = new HashSet<>();
 
-    ColdReads(
+    ReadPipeline(
             Context context,
             Replies replies,
             PartitionReader reader,
             RecentWrites recent,
             PageLoader loader,
             RemoteReads remote,
-            Shard shard) {
+            Host shard) {
         this.context = context;
         this.replies = replies;
         this.reader = reader;
@@ -88,25 +110,24 @@ final class ColdReads {
      * @param hosted the partition of each entry of the request; null for one that has no log here
      */
     void answer(Call<?> call, Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts) {
-        answer(call, request, hosted, verdicts, true);
+        Plan plan = plan(request, hosted, verdicts, true);
+        if (plan.pages.isEmpty()) {
+            download(call, request, hosted, verdicts, plan);
+        } else {
+            load(call, request, hosted, verdicts, plan);
+        }
     }
 
     /**
-     * Replies to a read, after loading any of its records that are not in the page cache.
+     * Finds the pages that a read needs from the disk.
      *
-     * @param mayLoadLogs true in the first pass, which prefetches the files that are needed to load a log into memory.
-     *     A second pass then prefetches the records of those logs
+     * @param defersUnloadedLogs if true, an unloaded log contributes the files that are needed to load it. Otherwise it
+     *     is loaded now, and contributes its records
      */
-    private void answer(
-            Call<?> call,
-            Read request,
-            @Nullable HostedPartition[] hosted,
-            ReadVerdict[] verdicts,
-            boolean mayLoadLogs) {
-        List<Prefetch> pages = new ArrayList<>(0);
-        BitSet postponed = new BitSet(0);
+    private Plan plan(
+            Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts, boolean defersUnloadedLogs) {
+        Plan plan = Plan.NOTHING;
         long budget = request.budget().remaining();
-        boolean hasUnloaded = false;
         int downloads = 0;
         for (int i = 0; i < hosted.length; i++) {
             HostedPartition partition = hosted[i];
@@ -121,61 +142,75 @@ final class ColdReads {
             if (bytes == 0) {
                 continue;
             }
-            int coldParts = pages.size() + downloads;
+            if (plan == Plan.NOTHING) {
+                plan = new Plan();
+            }
+            int coldParts = plan.pages.size() + downloads;
             if (coldParts > 0 && (budget == 0 || coldParts >= MAX_COLD_PARTS)) {
-                postponed.set(i);
+                plan.postponed.set(i);
                 continue;
             }
             if (verdicts[i] == ReadVerdict.Served.FROM_THE_STORE) {
                 downloads++;
-            } else if (mayLoadLogs && !partition.log().isInMemory()) {
-                hasUnloaded = true;
-                Prefetches.ofUnloaded(partition.log()).ifPresent(pages::add);
+            } else if (defersUnloadedLogs && !partition.log().isInMemory()) {
+                plan.hasUnloadedLogs = true;
+                Prefetches.ofUnloaded(partition.log()).ifPresent(plan.pages::add);
             } else {
                 int maxBytes = (int) Math.min(budget, part.maxBytes());
                 boolean withAborted = request.isolation() == Isolation.READ_COMMITTED;
-                add(pages, () -> Prefetches.ofRead(partition.log(), part.fetchOffset(), maxBytes, withAborted));
+                add(plan.pages, () -> Prefetches.ofRead(partition.log(), part.fetchOffset(), maxBytes, withAborted));
             }
             budget = Math.max(0, budget - bytes);
         }
-        if (pages.isEmpty()) {
-            downloadAndReply(call, request, hosted, verdicts, postponed);
-            return;
-        }
-        boolean repeats = hasUnloaded;
-        load(call, pages, () -> {
+        return plan;
+    }
+
+    private void load(
+            Call<?> call, Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts, Plan plan) {
+        afterLoading(call, plan.pages, () -> {
             validateAgain(request, hosted, verdicts);
-            if (repeats) {
-                answer(call, request, hosted, verdicts, false);
+            Plan next = plan.hasUnloadedLogs ? plan(request, hosted, verdicts, false) : plan;
+            if (next == plan || next.pages.isEmpty()) {
+                download(call, request, hosted, verdicts, next);
             } else {
-                downloadAndReply(call, request, hosted, verdicts, postponed);
+                load(call, request, hosted, verdicts, next); // at most once, because this plan defers no log
             }
         });
     }
 
-    private void downloadAndReply(
-            Call<?> call, Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts, BitSet postponed) {
+    private void download(
+            Call<?> call, Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts, Plan plan) {
         BitSet parts = new BitSet(0);
         for (int i = 0; i < hosted.length; i++) {
             if (verdicts[i] == ReadVerdict.Served.FROM_THE_STORE
-                    && !postponed.get(i)
+                    && !plan.postponed.get(i)
                     && !request.parts().get(i).isThrottled()) {
                 parts.set(i);
             }
         }
         if (parts.isEmpty()) {
-            replies.reply(call, reader.read(request, hosted, verdicts, postponed, RemoteReads.Downloads.NONE));
+            reply(call, request, hosted, verdicts, plan, RemoteReads.Downloads.NONE);
             return;
         }
         Future<RemoteReads.Downloads> downloads = remote.download(request, hosted, parts);
         resumeAfter(downloads, call, () -> {
             try {
                 validateAgain(request, hosted, verdicts);
-                replies.reply(call, reader.read(request, hosted, verdicts, postponed, downloads.result()));
+                reply(call, request, hosted, verdicts, plan, downloads.result());
             } finally {
                 downloads.result().release();
             }
         });
+    }
+
+    private void reply(
+            Call<?> call,
+            Read request,
+            @Nullable HostedPartition[] hosted,
+            ReadVerdict[] verdicts,
+            Plan plan,
+            RemoteReads.Downloads downloads) {
+        replies.reply(call, reader.read(request, hosted, verdicts, plan.postponed, downloads));
     }
 
     /**
@@ -196,10 +231,10 @@ final class ColdReads {
      * {@code search} on the shard's thread.
      */
     void beforeSearch(Call<?> call, ListOffsets request, Runnable search) {
-        load(
+        afterLoading(
                 call,
                 pagesOf(request, (log, timestampMs) -> Prefetches.ofUnloaded(log)),
-                () -> load(call, pagesOf(request, Prefetches::ofSearch), search));
+                () -> afterLoading(call, pagesOf(request, Prefetches::ofSearch), search));
     }
 
     /**
@@ -211,7 +246,7 @@ final class ColdReads {
         for (PartitionLog log : logs.subList(0, Math.min(logs.size(), MAX_COLD_PARTS))) {
             add(pages, () -> Prefetches.ofRead(log, log.logEndOffset() - 1, Integer.MAX_VALUE, false));
         }
-        load(null, pages, trim);
+        afterLoading(null, pages, trim);
     }
 
     private List<Prefetch> pagesOf(ListOffsets request, BiFunction<PartitionLog, Long, Optional<Prefetch>> find) {
@@ -236,7 +271,7 @@ final class ColdReads {
         }
     }
 
-    private void load(@Nullable Call<?> call, List<Prefetch> pages, Runnable next) {
+    private void afterLoading(@Nullable Call<?> call, List<Prefetch> pages, Runnable next) {
         if (pages.isEmpty()) {
             next.run();
         } else {
