@@ -50,6 +50,8 @@ final class WallClockTest {
             "shows a time or an age to a user",
             """
             Banner.java ClusterPages.java charts.js format.js group.js overview.js records.js reset.js share.js""",
+            "signs a request with its date",
+            "Minio.java",
             "converts between the clocks",
             "SteadyClock.java",
             "aligns periodic tasks across nodes; a step shortens one period at most",
