@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log;
 
+import io.tailrace.log.LogPhase.Loaded;
+import io.tailrace.log.LogPhase.Offline;
+import io.tailrace.log.LogPhase.Online;
+import io.tailrace.log.LogPhase.Unloaded;
+import io.tailrace.log.LogPhase.Unrecovered;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.disk.StorageException.Kind;
 import io.tailrace.log.epoch.EpochEnd;
@@ -18,7 +23,7 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The current state of a log: its offsets, its parts in memory, and whether it is online. The parts of a {@link PartitionLog}
+ * The current state of a log: its offsets and its {@link LogPhase}. The parts of a {@link PartitionLog}
  * share it: {@link Staging} appends, {@link LogTruncation} truncates, {@link LogCleaning} compacts, {@link LogTickets} syncs.
  */
 final class LogState {
@@ -52,14 +57,16 @@ final class LogState {
     /** The number of producers that this log last reported to the shard's {@link ProducerMemory}. */
     private int producerCount;
 
-    private @Nullable LoadedLog loaded;
+    private LogPhase phase = Unloaded.ON_DISK;
+
+    // The epochs and producers that the next load uses instead of those in the files, which may be older.
     private @Nullable LeaderEpochs epochsAtReload;
     private @Nullable ProducerStates producersAtReload;
-    private @Nullable UnloadedLog unloaded;
+
+    /** True while the log is in the shard's {@link LogsInMemory}. */
     private boolean isListed;
+
     private long usedAtMs;
-    private @Nullable CrashRecovery recovery;
-    private @Nullable StorageException fault;
 
     /**
      * @param log the owner of this state
@@ -193,7 +200,7 @@ final class LogState {
         return new LogCheckpoint(
                 logStartOffset,
                 Math.min(syncs.syncedEndOffset(), logEndOffset),
-                recovery == null ? logEndOffset : LogCheckpoint.UNKNOWN,
+                isUnrecovered() ? LogCheckpoint.UNKNOWN : logEndOffset,
                 sizeBytes,
                 tickets.journalFloor(),
                 cleaning.cleanedEndOffset(),
@@ -202,22 +209,38 @@ final class LogState {
     }
 
     private long forgottenUpTo() {
-        LoadedLog known = loaded;
+        LoadedLog known = inMemory();
         return known == null ? forgottenUpTo : known.producers().forgottenUpTo();
+    }
+
+    private void transitionTo(LogPhase next) {
+        assert phase.canBecome(next)
+                : this + ": " + phase.getClass().getSimpleName() + " cannot become " + next.getClass().getSimpleName();
+        phase = next;
+    }
+
+    /** Returns what the log holds in memory, whether it is online or not. */
+    private Online held() {
+        return phase instanceof Offline offline ? offline.held() : (Online) phase;
+    }
+
+    /** Changes what the log holds in memory. An offline log stays offline. */
+    private void hold(Online next) {
+        transitionTo(phase instanceof Offline offline ? new Offline(offline.cause(), next) : next);
     }
 
     /** Defers crash recovery until the log is first used. */
     void recoverLater(CrashRecovery left) {
-        recovery = left;
+        hold(new Unrecovered(left, null));
     }
 
     boolean isUnrecovered() {
-        return recovery != null;
+        return held() instanceof Unrecovered;
     }
 
     /** Runs the log's crash recovery if it is still pending. A failure is not thrown: the log goes offline, and its next use reports that. */
     void recoverIfNeeded() {
-        if (recovery != null && fault() == null) {
+        if (phase instanceof Unrecovered && fault() == null) {
             try {
                 loaded();
             } catch (StorageException e) {
@@ -225,23 +248,32 @@ final class LogState {
                 // records.
                 fence(e);
             }
+            assert checkInvariants();
         }
     }
 
+    /** Returns the segments, epochs and producers if they are in memory, even if the log is offline. */
     @Nullable
     LoadedLog inMemory() {
-        return loaded;
+        if (phase instanceof Loaded loaded) {
+            return loaded.log();
+        }
+        return switch (held()) {
+            case Loaded loaded -> loaded.log();
+            case Unrecovered unrecovered -> unrecovered.leftOpen();
+            case Unloaded unloaded -> null;
+        };
     }
 
     /** Returns the epochs and producers that stay in memory while the log is unloaded, or null if it is not. */
     @Nullable
     UnloadedLog unloaded() {
-        return unloaded;
+        return held() instanceof Unloaded unloaded ? unloaded.kept() : null;
     }
 
     /** Initializes a new log, which has no files to load. */
     void beginEmpty() {
-        unloaded = UnloadedLog.empty();
+        hold(new Unloaded(UnloadedLog.empty()));
     }
 
     /** Records that a client or replica has read or written the log, which delays its unloading. Housekeeping must not call this. */
@@ -259,12 +291,12 @@ final class LogState {
         if (cause != null) {
             throw cause;
         }
-        LoadedLog known = loaded;
+        LoadedLog known = inMemory();
         return known != null ? known : guarded(this::load);
     }
 
     private LoadedLog load() {
-        UnloadedLog known = unloaded;
+        UnloadedLog known = unloaded();
         LoadedLog found = known == null ? open() : resume(known);
         if (!isListed) {
             isListed = true;
@@ -286,8 +318,7 @@ final class LogState {
                         known,
                         forgottenUpTo,
                         tickets.unsynced());
-        loaded = found;
-        unloaded = null;
+        hold(new Loaded(found));
         return found;
     }
 
@@ -314,11 +345,10 @@ final class LogState {
         logStartOffset = found.logStartOffset();
         endAt(found.segments().endOffset());
         sizeBytes = found.segments().sizeBytes();
-        loaded = found;
-        CrashRecovery left = recovery;
-        recovery = null;
-        if (left != null) {
-            recover(left, found);
+        Online before = held();
+        hold(new Loaded(found));
+        if (before instanceof Unrecovered unrecovered) {
+            recover(unrecovered.recovery(), found);
         } else if (logEndOffset > syncs.syncedEndOffset() || found.wasCut()) {
             // Schedule a sync for the batches above the recovery point and for a removed torn tail, even if nothing
             // more is appended.
@@ -333,7 +363,7 @@ final class LogState {
     }
 
     private long journalEnd() {
-        return recovery == null ? 0 : recovery.journalEnd();
+        return held() instanceof Unrecovered unrecovered ? unrecovered.recovery().journalEnd() : 0;
     }
 
     /** Implements {@link PartitionLog#lastKnownEnd}. */
@@ -347,9 +377,8 @@ final class LogState {
         try {
             left.run(found);
         } catch (StorageException e) {
-            recovery = left;
             // Go offline even if the disk was merely full, because the unrecovered log may lack acknowledged records.
-            fence(e);
+            fence(e, new Unrecovered(left, inMemory()));
             throw e;
         }
     }
@@ -366,7 +395,7 @@ final class LogState {
      * @return false if the log is busy and stays loaded
      */
     boolean unloadIfIdle() {
-        LoadedLog known = loaded;
+        LoadedLog known = inMemory();
         if (known != null && !canUnload(known)) {
             return false;
         }
@@ -375,17 +404,18 @@ final class LogState {
             UnloadedLog left = UnloadedLog.of(known.epochs(), known.producers());
             firstSegmentMs = known.segments().first().maxTimestampMs();
             unload();
-            unloaded = left;
+            hold(new Unloaded(left));
             countProducers();
             files.rest();
             // discard the cached retention time, because the log may have been written since it was computed
             idleRetentionMs = UNKNOWN;
         }
+        assert checkInvariants();
         return true;
     }
 
     void releasePreallocation() {
-        LoadedLog known = loaded;
+        LoadedLog known = inMemory();
         if (known != null && fault() == null) {
             tryHousekeeping(() -> known.segments().releasePreallocation());
         }
@@ -423,13 +453,16 @@ final class LogState {
 
     /** Closes the segments and drops all loaded state. The next use reloads the log. */
     void unload() {
-        unloaded = null;
-        LoadedLog known = loaded;
+        LoadedLog known = inMemory();
         if (known != null) {
             cleaning.revokeClaim();
             forgottenUpTo = known.producers().forgottenUpTo();
             known.segments().close();
-            loaded = null;
+        }
+        if (!(held() instanceof Unrecovered unrecovered)) {
+            hold(Unloaded.ON_DISK);
+        } else if (known != null) {
+            hold(new Unrecovered(unrecovered.recovery(), null));
         }
         countProducers();
     }
@@ -437,9 +470,11 @@ final class LogState {
     /** Reports a changed number of producers to the shard, which may then evict producers from any log. */
     void countProducers() {
         int before = producerCount;
+        LoadedLog loaded = inMemory();
         if (loaded != null) {
             producerCount = loaded.producers().size();
         } else {
+            UnloadedLog unloaded = unloaded();
             producerCount = unloaded == null ? 0 : unloaded.lastWriteMs().length;
         }
         if (producerCount != before) {
@@ -449,6 +484,8 @@ final class LogState {
 
     /** Returns the last write time of each producer that may be evicted, because it has no open transaction. */
     LongStream evictableWritesMs() {
+        LoadedLog loaded = inMemory();
+        UnloadedLog unloaded = unloaded();
         if (loaded != null) {
             return loaded.producers().evictableWritesMs();
         }
@@ -456,7 +493,8 @@ final class LogState {
     }
 
     void evictProducers(Eviction eviction) {
-        UnloadedLog known = unloaded;
+        LoadedLog loaded = inMemory();
+        UnloadedLog known = unloaded();
         if (loaded != null) {
             loaded.producers().evict(eviction);
         } else if (known != null && evictableWritesMs().anyMatch(ms -> ms <= eviction.cutoffMs())) {
@@ -464,14 +502,17 @@ final class LogState {
                     shard.config().producers(), logEndOffset, forgottenUpTo, shard.timestamp(shard.nowMs()));
             producers.evict(eviction);
             forgottenUpTo = producers.forgottenUpTo();
-            unloaded = UnloadedLog.of(known.epochs(), producers);
+            hold(new Unloaded(UnloadedLog.of(known.epochs(), producers)));
         }
         countProducers();
     }
 
     /** Cancels a pending crash recovery, because the log is being removed. */
     void forgetRecovery() {
-        recovery = null;
+        if (isUnrecovered()) {
+            LoadedLog known = inMemory();
+            hold(known == null ? Unloaded.ON_DISK : new Loaded(known));
+        }
     }
 
     /** Reloads the log but keeps the given leader epochs, which are not on disk yet. */
@@ -490,17 +531,23 @@ final class LogState {
 
     /** Takes this log offline. */
     void fence(StorageException cause) {
-        if (fault == null) {
-            fault = cause;
-            if (awaitsSpace()) {
-                shard.awaitingSpace().add(log);
-            }
+        fence(cause, held());
+    }
+
+    private void fence(StorageException cause, Online held) {
+        if (phase instanceof Offline) {
+            hold(held);
+            return;
+        }
+        transitionTo(new Offline(cause, held));
+        if (awaitsSpace()) {
+            shard.awaitingSpace().add(log);
         }
     }
 
     /** Returns true if the log is offline only because its crash recovery found the disk full. */
     boolean awaitsSpace() {
-        return fault != null && fault.kind() == Kind.NO_SPACE && recovery != null && logDir.fault() == null;
+        return phase instanceof Offline offline && offline.awaitsSpace() && logDir.fault() == null;
     }
 
     /** Resets the log after its crash recovery has failed, so that its next use tries the recovery again. */
@@ -508,7 +555,7 @@ final class LogState {
         log.staging().clear();
         unload();
         syncs.filesChanged(); // schedule a sync, because the failed attempt may have truncated a segment
-        fault = null;
+        transitionTo(held());
     }
 
     /** Takes this log and its whole log directory offline, after a failed write. */
@@ -520,7 +567,7 @@ final class LogState {
     /** Returns the failure that took the log offline, or null. */
     @Nullable
     StorageException fault() {
-        return fault != null ? fault : logDir.fault();
+        return phase instanceof Offline offline ? offline.cause() : logDir.fault();
     }
 
     /** Runs an operation on the log. If it throws a {@link StorageException}, the log goes offline, unless the disk was merely full. */
@@ -533,6 +580,31 @@ final class LogState {
             }
             throw e;
         }
+    }
+
+    /**
+     * Asserts what holds between two operations on the log. It neither loads nor recovers it.
+     *
+     * @return true, so that it can be called under {@code assert}
+     */
+    boolean checkInvariants() {
+        if (fault() != null || !equals(log.state())) {
+            return true; // a failure may have interrupted any operation, and a move leaves the former state behind
+        }
+        if (phase instanceof Unrecovered unrecovered) {
+            assert unrecovered.leftOpen() == null : this + " is online after a failed recovery";
+            return true;
+        }
+        assert 0 <= logStartOffset && logStartOffset <= logEndOffset && logEndOffset <= nextOffset
+                : this + " has its offsets out of order; the next is " + nextOffset;
+        assert log.staging().isEmpty() == (nextOffset == logEndOffset)
+                : this + " has the next offset " + nextOffset + ", which does not match its staged batches";
+        if (phase instanceof Loaded(LoadedLog loaded)) {
+            assert loaded.segments().endOffset() == logEndOffset
+                    : this + " has segments that end at " + loaded.segments().endOffset();
+            assert isListed : this + " is loaded, but would never be unloaded";
+        }
+        return syncs.checkInvariants(logEndOffset);
     }
 
     @Override

@@ -186,7 +186,9 @@ public final class PartitionLog {
             long nowMs) {
         state.shard().updateTime(nowMs);
         state.used();
-        return staging.append(batches, leaderEpoch, origin, terms, facts, nowMs);
+        AppendResult result = staging.append(batches, leaderEpoch, origin, terms, facts, nowMs);
+        assert state.checkInvariants();
+        return result;
     }
 
     /**
@@ -289,7 +291,9 @@ public final class PartitionLog {
      * log start.
      */
     public long truncateTo(long offset) {
-        return state.guarded(() -> cut.truncateTo(offset));
+        long endOffset = state.guarded(() -> cut.truncateTo(offset));
+        assert state.checkInvariants();
+        return endOffset;
     }
 
     /** Removes all records and restarts the log at {@code offset}, which must not be below the log start. */
@@ -298,6 +302,7 @@ public final class PartitionLog {
             cut.truncateFullyAndStartAt(offset);
             return offset;
         });
+        assert state.checkInvariants();
     }
 
     /**
@@ -307,6 +312,7 @@ public final class PartitionLog {
      */
     public void advanceLogStart(long offset) {
         cut.advanceLogStart(offset);
+        assert state.checkInvariants();
     }
 
     /** Returns true if the current log start offset is stored in a checkpoint, so that a crash cannot move it back. */
@@ -335,7 +341,9 @@ public final class PartitionLog {
 
     int deleteOldSegments(LogConfig.RetentionConfig retention, long nowMs, long toExclusive) {
         state.shard().updateTime(nowMs);
-        return state.guarded(() -> cut.deleteOldSegments(retention, nowMs, toExclusive));
+        int deleted = state.guarded(() -> cut.deleteOldSegments(retention, nowMs, toExclusive));
+        assert state.checkInvariants();
+        return deleted;
     }
 
     public boolean isInMemory() {
@@ -373,7 +381,9 @@ public final class PartitionLog {
      */
     public boolean takeIn(CleaningClaim claim, Replacement cleaned) {
         try {
-            return state.cleaning().takeIn(claim, cleaned);
+            boolean isReplaced = state.cleaning().takeIn(claim, cleaned);
+        assert state.checkInvariants();
+return isReplaced;
         } catch (StorageException e) {
             state.fence(e);
             throw e;
@@ -503,6 +513,7 @@ public final class PartitionLog {
             disk.rename(copy, state.files().directory());
             disk.syncDirectory(logDir.path());
             state.takeOver(loaded);
+        assert state.checkInvariants();
         } catch (StorageException e) {
             state.fail(e);
             throw e;

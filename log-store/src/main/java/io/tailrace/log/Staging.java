@@ -174,6 +174,7 @@ final class Staging {
             writeJournaled(logDir, small, failures, nowMs);
         }
         staged.forEach(log -> log.staging().clear());
+        assert staged.stream().allMatch(log -> log.state().checkInvariants());
     }
 
     /**

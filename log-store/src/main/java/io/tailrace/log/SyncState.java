@@ -1,25 +1,74 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log;
 
-/** Tracks the durable and the unsynced parts of one log. */
+/**
+ * Tracks the durable and the unsynced parts of one log. All end offsets are exclusive, and only a truncation lowers them:
+ * {@code syncedEndOffset <= durableEndOffset <= log end offset}.
+ */
 final class SyncState {
 
+    /** The end of the data that is synced in the segments. A checkpoint stores it as the recovery point. */
     private long syncedEndOffset;
+
+    /** The end of the data that survives a crash, because it is synced in the segments or in the journal. */
     private long durableEndOffset;
+
+    /**
+     * The end of the data that is synced in the segments or written to the journal, synced or not. It is at most the log
+     * end offset, and -1 from a truncation until the next sync of the segments.
+     */
     private long coveredEndOffset;
+
+    /** The number of truncations. A sync remembers it, to notice a truncation that happened while it ran. */
     private int truncations;
+
+    /** The number of records that were written without the journal since the log was last handed to a sync. */
     private long unsyncedRecords;
+
+    /** The bytes that were written since the last sync or {@link WriteBack}, if the topic does not sync every batch. */
     private long dirtyBytes;
+
+    /** The time of the first of the {@link #unsyncedRecords}; Long.MAX_VALUE only if there are none. */
     private long unsyncedSinceMs = Long.MAX_VALUE;
+
+    /** True if the next sync must write a producer snapshot, because a segment has rolled or the log is closing. */
     private boolean snapshotDue;
+
+    /** True from the creation of the log until its directory and topic id are handed to a sync. */
     private boolean isNew;
+
+    /** True once a journal sync has covered the log, and with it its directory entry. It matters only while {@link #isNew}. */
     private boolean isNameDurable;
+
+    /** True if the files have a change that the journal cannot restore, such as a truncation, and no sync has it yet. */
     private boolean filesChanged;
+
+    /** True once the log was written or truncated, so that closing it must write a snapshot. It is never reset. */
     private boolean isChanged;
+
+    /** True if the journal may hold entries of this log, which a truncation must first invalidate. */
     private boolean wasJournaled;
+
+    /** True while a foreground sync of the segments is in flight. No background sync of this log starts meanwhile. */
     private boolean isInTicket;
+
+    /** True if the log's directory has a {@link TruncationNote} that no checkpoint covers yet. */
     private boolean isTruncationNoted;
+
+    /**
+     * The highest recovery point that a checkpoint on disk may have. It never falls, so after a truncation it may be above
+     * the log end offset.
+     */
     private long checkpointed;
+
+    /** Asserts the invariants of the fields. Returns true, so that it can be called under {@code assert}. */
+    boolean checkInvariants(long logEndOffset) {
+        assert 0 <= syncedEndOffset && syncedEndOffset <= durableEndOffset && durableEndOffset <= logEndOffset
+                : "synced " + syncedEndOffset + ", durable " + durableEndOffset + ", written " + logEndOffset;
+        assert coveredEndOffset <= logEndOffset : "covered " + coveredEndOffset + ", written " + logEndOffset;
+        assert unsyncedRecords == 0 || unsyncedSinceMs != Long.MAX_VALUE : "unsynced records have no flush deadline";
+        return true;
+    }
 
     /** Returns the exclusive end offset of the data that is synced in the segments or the journal. */
     long durableEndOffset() {
