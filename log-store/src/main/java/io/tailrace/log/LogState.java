@@ -215,7 +215,8 @@ final class LogState {
 
     private void transitionTo(LogPhase next) {
         assert phase.canBecome(next)
-                : this + ": " + phase.getClass().getSimpleName() + " cannot become " + next.getClass().getSimpleName();
+                : this + ": " + phase.getClass().getSimpleName() + " cannot become "
+                        + next.getClass().getSimpleName();
         phase = next;
     }
 
@@ -363,7 +364,9 @@ final class LogState {
     }
 
     private long journalEnd() {
-        return held() instanceof Unrecovered unrecovered ? unrecovered.recovery().journalEnd() : 0;
+        return held() instanceof Unrecovered unrecovered
+                ? unrecovered.recovery().journalEnd()
+                : 0;
     }
 
     /** Implements {@link PartitionLog#lastKnownEnd}. */

@@ -382,8 +382,8 @@ public final class PartitionLog {
     public boolean takeIn(CleaningClaim claim, Replacement cleaned) {
         try {
             boolean isReplaced = state.cleaning().takeIn(claim, cleaned);
-        assert state.checkInvariants();
-return isReplaced;
+            assert state.checkInvariants();
+            return isReplaced;
         } catch (StorageException e) {
             state.fence(e);
             throw e;
@@ -513,7 +513,7 @@ return isReplaced;
             disk.rename(copy, state.files().directory());
             disk.syncDirectory(logDir.path());
             state.takeOver(loaded);
-        assert state.checkInvariants();
+            assert state.checkInvariants();
         } catch (StorageException e) {
             state.fail(e);
             throw e;

@@ -337,7 +337,8 @@ public final class ShardLog implements AutoCloseable {
     public void onSynced(SyncTicket ticket) {
         boolean isBackground = finish(ticket);
         ticket.promises().forEach(promise -> promise.log().tickets().synced(promise));
-        assert ticket.promises().stream().allMatch(promise -> promise.log().state().checkInvariants());
+        assert ticket.promises().stream()
+                .allMatch(promise -> promise.log().state().checkInvariants());
         if (!ticket.promises().isEmpty()) {
             checkpoints.outdated();
         }

@@ -158,6 +158,41 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
 
     @Override
     public List<FollowerEffect> step(FollowerEvent event, long nowMs) {
+        long highWatermarkBefore = highWatermark.offset();
+        List<FollowerEffect> effects = handle(event, nowMs);
+        assert checkInvariants(effects, highWatermarkBefore);
+        return effects;
+    }
+
+    /** Asserts what holds after each step. Returns true, so that it can be called under {@code assert}. */
+    private boolean checkInvariants(List<FollowerEffect> effects, long highWatermarkBefore) {
+        assert (state == State.ASKED) == (asked != null) : "the state is " + state + ", but the fetch is " + asked;
+        assert asked == null || asked.leaderEpoch() == leaderEpoch : asked + " is not of epoch " + leaderEpoch;
+        assert state != State.IDLE || effects.isEmpty() : "a replica that follows nobody requests " + effects;
+        long committed = highWatermark.offset();
+        long end = Long.MAX_VALUE; // where the effects cut the log
+        for (FollowerEffect effect : effects) {
+            if (effect instanceof FollowerEffect.Truncate truncate) {
+                end = truncate.offset();
+            } else if (effect instanceof FollowerEffect.RestartAt restart) {
+                end = restart.offset();
+            } else if (effect instanceof FollowerEffect.AdvanceLogStart start) {
+                assert start.offset() <= committed : start + " deletes records above the high watermark " + committed;
+            } else if (effect instanceof FollowerEffect.Append || effect instanceof FollowerEffect.Sync) {
+                assert state == State.SYNCING : "the follower does not wait for " + effect;
+            }
+        }
+        if (end != Long.MAX_VALUE) {
+            assert committed <= end : "the high watermark " + committed + " is above the cut at " + end;
+        } else if (committed != highWatermarkBefore) {
+            assert committed > highWatermarkBefore : "the high watermark fell without a truncation";
+            assert committed <= leaderHighWatermark && committed <= log.logEndOffset()
+                    : "the high watermark " + committed + " is above the leader's, or above the log end";
+        }
+        return true;
+    }
+
+    private List<FollowerEffect> handle(FollowerEvent event, long nowMs) {
         return switch (event) {
             case FollowerEvent.Followed followed -> onFollowed(followed, nowMs);
             case FollowerEvent.Unfollowed unfollowed -> {

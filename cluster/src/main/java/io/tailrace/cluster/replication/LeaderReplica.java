@@ -187,6 +187,43 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
 
     @Override
     public List<LeaderEffect<T>> step(LeaderEvent<T> event, long nowMs) {
+        long highWatermarkBefore = highWatermark.offset();
+        List<LeaderEffect<T>> effects = handle(event, nowMs);
+        assert checkInvariants(event, highWatermarkBefore);
+        return effects;
+    }
+
+    /** Asserts what holds after each step. Returns true, so that it can be called under {@code assert}. */
+    private boolean checkInvariants(LeaderEvent<T> event, long highWatermarkBefore) {
+        long committed = highWatermark.offset();
+        assert committed >= highWatermarkBefore || event instanceof LeaderEvent.Realigned
+                : "the high watermark fell from " + highWatermarkBefore + " to " + committed;
+        if (committed > highWatermarkBefore) {
+            assert leading && !inSync.hasFewerSyncedThan(replicas.minInSyncReplicas())
+                    : "the high watermark rose without enough in-sync replicas: " + replicas;
+            assert committed <= durableEndOffset : committed + " is committed, but not durable on the leader";
+            followers.forEach((node, follower) -> {
+                assert !inSync.isInMaximalIsr(node) || committed <= follower.syncedOffset()
+                        : committed + " is committed, but not durable on node " + node;
+            });
+        }
+        if (!leading) {
+            assert followers.isEmpty() && awaitingDisk.isEmpty() && awaitingReplicas.isEmpty()
+                    : "a former leader has followers or waiting appends";
+            return true;
+        }
+        assert awaitingDisk.allEndAbove(durableEndOffset) : "a durable append still waits";
+        assert awaitingReplicas.allEndAbove(committed) : "a committed append still waits";
+        assert inSync.isPending() || !(proposalUnsent || proposalLost) : "no ISR change is pending, but one is retried";
+        for (int node : replicas.replicas()) {
+            assert followers.containsKey(node) == (node != nodeId) : "the followers differ from " + replicas;
+            assert !hasParked(node) || inSync.committed().contains(node)
+                    : "node " + node + " is parked outside the ISR";
+        }
+        return true;
+    }
+
+    private List<LeaderEffect<T>> handle(LeaderEvent<T> event, long nowMs) {
         return switch (event) {
             case LeaderEvent.AppendRequested<T> request -> onAppendRequested(request);
             case LeaderEvent.Staged<T> staged -> onStaged(staged);

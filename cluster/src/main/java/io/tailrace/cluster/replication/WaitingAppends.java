@@ -69,6 +69,15 @@ final class WaitingAppends<T> {
         return all != null && all.removeIf(waiting -> waiting.ticket.equals(ticket));
     }
 
+    boolean isEmpty() {
+        return queue == null || queue.isEmpty();
+    }
+
+    /** Returns true if no waiting append ends at or below {@code offset}. */
+    boolean allEndAbove(long offset) {
+        return queue == null || queue.isEmpty() || queue.getFirst().endOffset > offset;
+    }
+
     private void forgetIfEmpty(ArrayDeque<Waiting<T>> all) {
         if (all.isEmpty()) {
             queue = null;
