@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class LogFiles {
 
     /**
-     * The number of older producer snapshots to keep besides the newest, which a sync thread may still be writing.
+     * The number of older producer snapshots to keep besides the newest, which may not be synced yet.
      * Recovery falls back to them if a later one is invalid.
      */
     private static final int SNAPSHOTS_KEPT = 3;
@@ -152,14 +152,6 @@ final class LogFiles {
     }
 
     /**
-     * Registers a new producer snapshot at this offset, and returns the path of the file that the caller must write.
-     */
-    Path snapshot(long offset) {
-        snapshots().add(offset);
-        return snapshotFile(offset);
-    }
-
-    /**
      * Returns the offsets of the producer snapshots. The directory is listed only once, because it may have ten
      * thousand segments, and each segment roll writes a snapshot.
      */
@@ -181,15 +173,29 @@ final class LogFiles {
 
     /** Writes a producer snapshot without syncing it. */
     void writeSnapshot(long offset, byte[] content) {
-        try (DiskFile file = disk.open(snapshot(offset), OpenMode.TRUNCATE)) {
+        snapshots().add(offset);
+        try (DiskFile file = disk.open(snapshotFile(offset), OpenMode.TRUNCATE)) {
             file.write(ByteBuffer.wrap(content), 0);
         }
     }
 
     /**
-     * Deletes a producer snapshot file. It does so even if the snapshot is no longer registered, because a sync thread
-     * may have written the file after its first deletion.
+     * Returns a task that syncs a producer snapshot, on any thread. It skips a snapshot that was deleted meanwhile, or for
+     * which the disk has no space.
      */
+    Runnable snapshotSync(long offset) {
+        Path path = snapshotFile(offset);
+        return () -> {
+            try (DiskFile file = disk.open(path, OpenMode.WRITE)) {
+                file.sync();
+            } catch (StorageException e) {
+                if (e.kind() != Kind.NOT_FOUND && e.kind() != Kind.NO_SPACE) {
+                    throw e;
+                }
+            }
+        };
+    }
+
     void removeSnapshot(long offset) {
         snapshots().remove(offset);
         disk.delete(snapshotFile(offset));
@@ -211,8 +217,6 @@ final class LogFiles {
      * shard's checkpoint.
      */
     void removeDerived() {
-        // List the directory again: a late write for a deleted log with the same name may have added a snapshot.
-        snapshots = null;
         removeSnapshots(any -> true);
         disk.delete(file(LogLoader.LEADER_EPOCHS));
     }

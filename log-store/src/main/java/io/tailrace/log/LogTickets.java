@@ -22,6 +22,8 @@ import java.util.List;
  */
 final class LogTickets {
 
+    private static final long NO_SNAPSHOT = -1;
+
     private final LogState state;
     private final ShardState shard;
     private final LogDirectory logDir;
@@ -39,6 +41,9 @@ final class LogTickets {
     private List<EpochStart> epochsInTicket = List.of();
 
     private long journalFloor;
+
+    /** The offset of the newest producer snapshot until it is synced; otherwise {@link #NO_SNAPSHOT}. */
+    private long unsyncedSnapshot = NO_SNAPSHOT;
 
     /** @param known the log's entry in the last checkpoint */
     LogTickets(LogState state, LogCheckpoint known) {
@@ -94,7 +99,15 @@ final class LogTickets {
         if (syncs.isNew()) {
             files.addCreation(ticket, logDir);
         }
-        long snapshotOffset = syncs.isSnapshotDue() ? collectDerived(ticket, closing) : SyncTicket.NO_SNAPSHOT;
+        // A log that is closing leaves its pending epochs in the shard's checkpoint.
+        boolean writesEpochs = syncs.isSnapshotDue() && writeSnapshot(closing) && !closing && !pendingEpochs.isEmpty();
+        if (writesEpochs) {
+            ticket.write(
+                    logDir,
+                    files.file(LogLoader.LEADER_EPOCHS),
+                    state.loaded().epochs().checkpoint());
+            epochsInTicket = pendingEpochs;
+        }
         if (unsynced.isDirectory()) {
             ticket.directory(logDir, files.directory());
         }
@@ -105,50 +118,69 @@ final class LogTickets {
             inBackground.forEach(file -> target.add(file.retain()));
             unsynced.drainTo(target, state.inMemory() != null);
         }
-        ticket.promise(state.log(), Place.SEGMENTS, state.logEndOffset(), syncs.truncations(), snapshotOffset);
+        ticket.promise(state.log(), Place.SEGMENTS, state.logEndOffset(), syncs.truncations(), writesEpochs);
         syncs.collected();
         shard.unsynced().remove(state.log());
     }
 
     /**
-     * Writes the producer snapshot and the leader epoch file, or adds them to the ticket. Returns the snapshot's
-     * offset.
+     * Writes the producer snapshot, and returns false if it had to skip that.
      *
-     * <p>When the log is closing, nothing is synced, so that closing a thousand logs stays cheap. That is safe: the
-     * epochs are in the shard's checkpoint, and if the snapshot is torn, its CRC shows that, and recovery reads the
-     * batch headers instead.
+     * <p>No append waits for the snapshot's sync, which runs in the background. A log that is closing gets none, so that
+     * closing a thousand logs stays cheap. If the snapshot is torn, its CRC shows that, and recovery reads an older one and
+     * the batch headers instead.
      */
-    private long collectDerived(SyncTicket ticket, boolean closing) {
+    private boolean writeSnapshot(boolean closing) {
         LoadedLog loaded = state.loaded();
         if (loaded.producers().hasCorruptMarker()) {
-            return SyncTicket.NO_SNAPSHOT;
+            return false;
         }
+        long offset = loaded.producers().endOffset();
         try {
             loaded.segments().flushChangedAborted();
+            files.writeSnapshot(
+                    offset,
+                    ProducerSnapshot.encode(loaded.producers().remembered()).array());
         } catch (StorageException e) {
             if (e.kind() != StorageException.Kind.NO_SPACE) {
                 throw e;
             }
             // The disk is full, so skip this snapshot. Recovery rebuilds the transaction indexes from the previous one.
-            return SyncTicket.NO_SNAPSHOT;
+            files.removeSnapshot(offset);
+            return false;
         }
-        byte[] snapshot =
-                ProducerSnapshot.encode(loaded.producers().remembered()).array();
-        long offset = loaded.producers().endOffset();
-        if (closing) {
-            files.writeSnapshot(offset, snapshot);
-        } else {
-            ticket.writeDerived(logDir, files.snapshot(offset), snapshot);
-            if (!pendingEpochs.isEmpty()) {
-                ticket.write(
-                        logDir,
-                        files.file(LogLoader.LEADER_EPOCHS),
-                        loaded.epochs().checkpoint());
-                epochsInTicket = pendingEpochs;
-            }
+        if (unsyncedSnapshot != NO_SNAPSHOT && unsyncedSnapshot != offset) {
+            files.removeSnapshot(unsyncedSnapshot); // so that unsynced snapshots cannot displace all durable ones
         }
         files.removeOldSnapshots();
-        return offset;
+        unsyncedSnapshot = offset;
+        if (!closing) {
+            shard.writeBack().snapshotWritten(state.log());
+        }
+        return true;
+    }
+
+    /** Adds the newest producer snapshot to a background sync. */
+    void collectSnapshot(SyncTicket ticket) {
+        long offset = unsyncedSnapshot;
+        if (offset != NO_SNAPSHOT && state.fault() == null) {
+            ticket.work(logDir, files.snapshotSync(offset), () -> {
+                if (unsyncedSnapshot == offset) {
+                    unsyncedSnapshot = NO_SNAPSHOT;
+                }
+            });
+        }
+    }
+
+    /**
+     * Makes the newest producer snapshot durable, if the background sync has not done so yet. Call it before deleting
+     * segments, from which recovery could no longer rebuild the snapshot.
+     */
+    void syncSnapshotNow() {
+        if (unsyncedSnapshot != NO_SNAPSHOT) {
+            files.snapshotSync(unsyncedSnapshot).run();
+            unsyncedSnapshot = NO_SNAPSHOT;
+        }
     }
 
     /** Flushes indexes and producer state, so that the next start need not scan the segments. */
@@ -177,8 +209,7 @@ final class LogTickets {
                 // has the id.
                 ticket.directory(logDir, logDir.path());
             }
-            ticket.promise(
-                    state.log(), Place.JOURNAL, state.logEndOffset(), syncs.truncations(), SyncTicket.NO_SNAPSHOT);
+            ticket.promise(state.log(), Place.JOURNAL, state.logEndOffset(), syncs.truncations(), false);
         }
     }
 
@@ -200,7 +231,7 @@ final class LogTickets {
         }
         unsynced.drainTo(inBackground, state.inMemory() != null);
         inBackground.forEach(file -> ticket.files(logDir).add(file.retain()));
-        ticket.promise(state.log(), Place.SEGMENTS, state.logEndOffset(), syncs.truncations(), SyncTicket.NO_SNAPSHOT);
+        ticket.promise(state.log(), Place.SEGMENTS, state.logEndOffset(), syncs.truncations(), false);
     }
 
     /** Returns true if no sync of this log is running or due. */
@@ -225,17 +256,13 @@ final class LogTickets {
      * Advances the log's durable end offset after a successful sync, unless the log was truncated while the sync ran.
      */
     void synced(SyncTicket.Promise promise) {
-        if (promise.snapshotOffset() != SyncTicket.NO_SNAPSHOT) {
+        if (promise.writesEpochs()) {
             if (pendingEpochs.equals(epochsInTicket)) {
                 pendingEpochs = List.of();
             }
             epochsInTicket = List.of();
         }
         if (promise.truncations() != syncs.truncations()) {
-            if (promise.snapshotOffset() != SyncTicket.NO_SNAPSHOT) {
-                // the producer snapshot that this sync has written may describe truncated batches
-                files.removeSnapshot(promise.snapshotOffset());
-            }
             return;
         }
         if (promise.place() == Place.JOURNAL) {

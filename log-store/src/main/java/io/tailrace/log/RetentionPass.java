@@ -29,6 +29,9 @@ final class RetentionPass {
         if (count == retained.size()) { // the active segment has expired too, so replace it with an empty one
             segments.roll(segments.endOffset(), nowMs);
         }
+        if (count > 0) {
+            log.tickets().syncSnapshotNow();
+        }
         segments.dropOldest(count);
         return count;
     }

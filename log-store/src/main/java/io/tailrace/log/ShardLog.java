@@ -59,7 +59,7 @@ public final class ShardLog implements AutoCloseable {
     private final List<LogDirectory> logDirs;
     private final Map<TopicPartition, PartitionLog> logs = new LinkedHashMap<>();
     private final List<LogFailure> openFailures = new ArrayList<>();
-    // Partitions that were deleted while a sync thread was writing their producer snapshot or epoch file. Those files
+    // Partitions that were deleted while a sync thread was writing their epoch file. That file
     // may end up in the directory of a new log with the same name.
     private final Set<TopicPartition> strays = new LinkedHashSet<>(0);
     private final SyncTicket emptyTicket;
@@ -399,9 +399,8 @@ public final class ShardLog implements AutoCloseable {
     }
 
     /**
-     * Cleans up after a log was deleted and recreated during a sync: the sync may have written the old log's producer
-     * snapshot or epoch file into the new directory. All such files can be deleted, because only a later sync can write
-     * them for the new log.
+     * Cleans up after a log was deleted and recreated during a sync: the sync may have written the old log's epoch
+     * file into the new directory. It can be deleted, because only a later sync writes such files for the new log.
      */
     private void removeStrays() {
         for (TopicPartition partition : strays) {

@@ -35,15 +35,12 @@ public final class SyncTicket {
         JOURNAL
     }
 
-    /** The value of {@link Promise#snapshotOffset} if the sync writes no producer snapshot for the log. */
-    static final long NO_SNAPSHOT = -1;
-
     /**
      * The offset up to which this ticket makes a log durable, unless the log is truncated meanwhile.
      *
-     * @param snapshotOffset the offset of the producer snapshot that the ticket writes, or {@link #NO_SNAPSHOT}
+     * @param writesEpochs true if the ticket also writes the log's leader epoch file
      */
-    record Promise(PartitionLog log, Place place, long endOffset, int truncations, long snapshotOffset) {}
+    record Promise(PartitionLog log, Place place, long endOffset, int truncations, boolean writesEpochs) {}
 
     /**
      * Runs tasks, in parallel where possible, and waits for all of them. Parallel syncs are several times cheaper,
@@ -88,20 +85,11 @@ public final class SyncTicket {
 
     private record Work(LogDirectory directory, Runnable work, Runnable done) {}
 
-    /** What happens when writing a small file, such as a checkpoint, fails because the disk is full. */
-    private enum WhenFull {
-        /** The sync fails, and the log directory goes offline. */
-        FAIL,
-        /** The file is not written, and {@link #lackedRoom} reports that. */
-        REPORT,
-        /** The file is not written, and the failure is ignored. */
-        SKIP
-    }
-
     /**
      * A small file that the sync thread writes atomically.
      *
      * @param replaced files to delete once the new file is durable
+     * @param onlyIfRoom true if a full disk skips the write, instead of taking the log directory offline
      * @param isTaken set by the sync thread to start the write, or by the shard thread to cancel it, whichever comes
      *     first
      */
@@ -110,7 +98,7 @@ public final class SyncTicket {
             Path file,
             byte[] content,
             List<Path> replaced,
-            WhenFull whenFull,
+            boolean onlyIfRoom,
             AtomicBoolean isTaken) {}
 
     private final Disk disk;
@@ -159,8 +147,8 @@ public final class SyncTicket {
         return promises.stream().map(Promise::log).toList();
     }
 
-    void promise(PartitionLog log, Place place, long endOffset, int truncations, long snapshotOffset) {
-        promises.add(new Promise(log, place, endOffset, truncations, snapshotOffset));
+    void promise(PartitionLog log, Place place, long endOffset, int truncations, boolean writesEpochs) {
+        promises.add(new Promise(log, place, endOffset, truncations, writesEpochs));
     }
 
     /** Adds a task for the sync thread. The shard thread runs {@code done} after it succeeded. */
@@ -183,12 +171,7 @@ public final class SyncTicket {
     }
 
     void write(LogDirectory directory, Path file, byte[] content) {
-        writes.add(new Write(directory, file, content, List.of(), WhenFull.FAIL, new AtomicBoolean()));
-    }
-
-    /** Like {@link #write}, for a file that recovery can rebuild. A full disk skips the write. */
-    void writeDerived(LogDirectory directory, Path file, byte[] content) {
-        writes.add(new Write(directory, file, content, List.of(), WhenFull.SKIP, new AtomicBoolean()));
+        write(directory, file, content, List.of(), false);
     }
 
     /**
@@ -197,8 +180,7 @@ public final class SyncTicket {
      * @param onlyIfRoom whether a full disk may skip the write; {@link #lackedRoom} reports that
      */
     void write(LogDirectory directory, Path file, byte[] content, List<Path> replaced, boolean onlyIfRoom) {
-        WhenFull whenFull = onlyIfRoom ? WhenFull.REPORT : WhenFull.FAIL;
-        writes.add(new Write(directory, file, content, replaced, whenFull, new AtomicBoolean()));
+        writes.add(new Write(directory, file, content, replaced, onlyIfRoom, new AtomicBoolean()));
     }
 
     /**
@@ -338,10 +320,10 @@ public final class SyncTicket {
                 write.replaced.forEach(disk::delete);
             }
         } catch (StorageException e) {
-            if (e.kind() != Kind.NO_SPACE || write.whenFull == WhenFull.FAIL) {
-                throwUnlessGone(e);
-            } else if (write.whenFull == WhenFull.REPORT) {
+            if (e.kind() == Kind.NO_SPACE && write.onlyIfRoom) {
                 lackedRoom = true;
+            } else {
+                throwUnlessGone(e);
             }
         }
     }

@@ -123,7 +123,7 @@ class RecreatedLogTest {
         for (int i = 0; i < 100; i++) {
             append(log, Batches.of(0, "x".repeat(100)));
             SyncTicket ticket = shard.endTurn(0).ticket();
-            if (ticket.promises().stream().anyMatch(it -> it.snapshotOffset() >= 0)) {
+            if (ticket.promises().stream().anyMatch(SyncTicket.Promise::writesEpochs)) {
                 return ticket;
             }
             sync(shard, ticket);
