@@ -74,9 +74,23 @@ class PreallocatedLogsTest {
         again.close();
     }
 
+    @Test
+    void aSegmentThatIsSyncedAfterEachWriteGetsNoZeros() throws IOException {
+        ShardLog shard = open(JournalPolicy.OFF);
+        PartitionLog log = shard.create(T0, new Uuid(1, 2), Logs.SMALL, 0);
+        for (int i = 0; i < 10; i++) {
+            write(shard, log, 1);
+            assertThat(fileBytes()).isEqualTo(log.sizeBytes());
+        }
+        shard.close();
+    }
+
     private ShardLog open() {
-        var config = new ShardLogConfig(
-                0, 9, 9, 0, 60_000, ProducerLimits.DEFAULT, JournalPolicy.DEFAULT, new FileRoom(16, MOST));
+        return open(new JournalPolicy(1 << 16, 500, 900, 2));
+    }
+
+    private ShardLog open(JournalPolicy journal) {
+        var config = new ShardLogConfig(0, 9, 9, 0, 60_000, ProducerLimits.DEFAULT, journal, new FileRoom(16, MOST));
         return ShardLog.open(
                 LogDirectories.open(new RealDisk(), List.of(directory)), config, partition -> true, Logs.SMALL, 0);
     }
@@ -85,6 +99,7 @@ class PreallocatedLogsTest {
         for (int i = 0; i < batches; i++) {
             append(log, Batches.of(i, "value-" + i));
             commit(shard);
+            Logs.sync(shard, shard.backgroundTicket()); // creates the journal
         }
     }
 

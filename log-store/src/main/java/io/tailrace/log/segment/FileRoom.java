@@ -2,20 +2,22 @@
 package io.tailrace.log.segment;
 
 /**
- * Decides how much space to preallocate after the last batch of an active segment. Each growth of a file costs the file
- * system work, so it is cheaper to grow in few large steps. The space is filled with zeros, and is released when the
- * segment is sealed or briefly idle.
+ * Decides how many zeros to append after the last batch of an active segment. Each growth of a file costs the file system
+ * work, so it is cheaper to grow in few large steps. The zeros are released when the segment is sealed or briefly idle.
+ *
+ * <p>Later batches should overwrite the zeros in the page cache, because a sync writes those that are left to the device.
+ * The step is therefore small beside the bytes that the segment gets between two syncs.
  *
  * @param smallestBytes no space is preallocated if it would be less than this
  * @param largestBytes the maximum preallocation
  */
 public record FileRoom(int smallestBytes, int largestBytes) {
 
-    /** The preallocation is at most the segment's size divided by this, so that small logs stay small. */
-    private static final int SHARE = 4;
+    /** The preallocation is at most the bytes between two syncs divided by this. */
+    private static final int SHARE = 8;
 
-    /** Preallocates space for segments of at least 64 KiB. */
-    public static final FileRoom DEFAULT = new FileRoom(16 << 10, 256 << 10);
+    /** Preallocates space for segments that get at least 64 KiB between two syncs. */
+    public static final FileRoom DEFAULT = new FileRoom(8 << 10, 64 << 10);
 
     public FileRoom {
         if (smallestBytes < 1 || largestBytes < smallestBytes) {
@@ -24,8 +26,8 @@ public record FileRoom(int smallestBytes, int largestBytes) {
     }
 
     /** Returns the file length, including preallocation, for a segment with {@code sizeBytes} of batches. */
-    long fileEnd(long sizeBytes) {
-        long piece = Math.min(largestBytes, Long.highestOneBit(sizeBytes) / SHARE);
+    long fileEnd(long sizeBytes, long bytesPerSync) {
+        long piece = Math.min(largestBytes, Long.highestOneBit(bytesPerSync) / SHARE);
         return piece < smallestBytes ? sizeBytes : (sizeBytes + piece - 1) / piece * piece;
     }
 }

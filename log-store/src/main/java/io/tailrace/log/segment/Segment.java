@@ -40,6 +40,12 @@ public final class Segment {
     /** The file position at which the preallocated zeros end. If it is not above {@link #sizeBytes}, there are none. */
     private long roomEnd;
 
+    /** The bytes that were appended since the file was last handed to a sync. */
+    private long unsyncedBytes;
+
+    /** The bytes that were appended between the last two syncs. */
+    private long lastSyncBytes;
+
     private long endOffset;
     private long firstTimestampMs = -1;
     private long maxTimestampMs = -1;
@@ -152,11 +158,13 @@ public final class Segment {
      *
      * @param buffers each from position 0 to its limit; consumed. The array has one spare slot
      * @param bytes the sum of their limits
+     * @param isSyncedNext true if a sync of the file follows, which would write any zeros to the device
      */
-    void append(ByteBuffer[] buffers, int count, int bytes, int indexIntervalBytes) {
+    void append(ByteBuffer[] buffers, int count, int bytes, int indexIntervalBytes, boolean isSyncedNext) {
         DiskFile file = exists ? log.use() : log.create();
         exists = true;
-        file.write(buffers, withRoom(buffers, count, sizeBytes + bytes), sizeBytes);
+        unsyncedBytes += bytes;
+        file.write(buffers, isSyncedNext ? count : withRoom(buffers, count, sizeBytes + bytes), sizeBytes);
         hints.add(endOffset, sizeBytes);
         RecordBatchView view = resources.view();
         for (int i = 0; i < count; i++) {
@@ -176,12 +184,18 @@ public final class Segment {
         if (end <= roomEnd) {
             return count;
         }
-        roomEnd = resources.room().fileEnd(end);
+        roomEnd = resources.room().fileEnd(end, Math.max(unsyncedBytes, lastSyncBytes));
         if (roomEnd == end) {
             return count;
         }
         buffers[count] = resources.zeros((int) (roomEnd - end));
         return count + 1;
+    }
+
+    /** Records that the file was handed to a sync after the last append. */
+    void wasSynced() {
+        lastSyncBytes = unsyncedBytes;
+        unsyncedBytes = 0;
     }
 
     /** Indexes the next batch, and advances the segment's size and end offset. */

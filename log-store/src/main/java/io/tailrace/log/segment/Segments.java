@@ -164,8 +164,10 @@ public final class Segments {
         if (!segment.exists()) {
             unsynced.directory();
         }
-        unsynced.file(segment.log(), pinned);
-        segment.append(gather, to - from, bytes, config.indexIntervalBytes());
+        if (unsynced.file(segment.log(), pinned)) {
+            segment.wasSynced();
+        }
+        segment.append(gather, to - from, bytes, config.indexIntervalBytes(), pinned);
     }
 
     /**

@@ -20,15 +20,18 @@ public final class Unsynced {
      * Marks a file as unsynced.
      *
      * @param pinned true to keep the file open until it is handed to a sync; use it when that follows soon
+     * @return false if the file was unsynced already
      */
-    void file(Handle handle, boolean pinned) {
-        if (!files.contains(handle)) {
+    boolean file(Handle handle, boolean pinned) {
+        boolean isAdded = !files.contains(handle);
+        if (isAdded) {
             forget(handle); // drop an older handle of the same file, left from before the log was reloaded
             files.add(handle);
         }
         if (pinned) {
             handle.pin();
         }
+        return isAdded;
     }
 
     void forget(Handle handle) {

@@ -11,23 +11,24 @@ class FileRoomTest {
 
     @ParameterizedTest
     @CsvSource({
-        "0, 0",
-        "100, 100", // a small log stays as small as it is
-        "65535, 65535",
-        "65536, 65536", // it ends where a piece does
-        "65537, 81920",
-        "300000, 327680",
-        "1048577, 1310720",
-        "2000000000, 2000158720",
+        "0, 0, 0",
+        "100, 100, 100", // a small log stays as small as it is
+        "65535, 65535, 65535",
+        "65536, 65536, 65536", // it ends where a piece does
+        "65537, 65537, 73728",
+        "300000, 300000, 327680",
+        "1048577, 1048577, 1114112",
+        "2000000000, 16000000, 2000027648",
+        "2000000001, 60000, 2000000001", // a sync would write the zeros
     })
-    void theFileEndsWithAWholePiece(long sizeBytes, long fileEnd) {
-        assertThat(FileRoom.DEFAULT.fileEnd(sizeBytes)).isEqualTo(fileEnd);
+    void theFileEndsWithAWholePiece(long sizeBytes, long bytesPerSync, long fileEnd) {
+        assertThat(FileRoom.DEFAULT.fileEnd(sizeBytes, bytesPerSync)).isEqualTo(fileEnd);
     }
 
     @Test
-    void roomIsAQuarterOfTheSegmentAtMost() {
+    void roomIsAtMostAnEighthOfTheBytesBetweenSyncs() {
         for (long size = 1; size < 1 << 22; size += 977) {
-            assertThat(FileRoom.DEFAULT.fileEnd(size)).isBetween(size, size + size / 4);
+            assertThat(FileRoom.DEFAULT.fileEnd(4 * size, size)).isBetween(4 * size, 4 * size + size / 8);
         }
     }
 }
