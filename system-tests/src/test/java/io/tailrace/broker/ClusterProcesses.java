@@ -81,6 +81,11 @@ public final class ClusterProcesses implements AutoCloseable {
 
     /** Starts a node, and returns at once. {@code settings} are pairs of key and value. */
     public void start(int node, String... settings) throws IOException {
+        start(node, NodeJvm.tailrace(FLAGS), settings);
+    }
+
+    /** Starts a node with another command in place of {@code tailrace}, such as that of an earlier release. */
+    public void start(int node, List<String> tailrace, String... settings) throws IOException {
         Place place = places.get(node - 1);
         Map<String, String> config = new HashMap<>();
         config.put("node.id", Integer.toString(node));
@@ -97,7 +102,7 @@ public final class ClusterProcesses implements AutoCloseable {
             config.put(settings[i], settings[i + 1]);
         }
         List<String> command = new ArrayList<>(place.prefix());
-        command.addAll(NodeJvm.tailrace(FLAGS));
+        command.addAll(tailrace);
         command.add("start");
         config.forEach((key, value) -> {
             if (!value.isEmpty()) {
@@ -188,6 +193,11 @@ public final class ClusterProcesses implements AutoCloseable {
                         .join();
             }
         }
+    }
+
+    /** Returns the process id of a running node. */
+    public long pid(int node) {
+        return running.get(node).pid();
     }
 
     /** The CPU time of the node's process; zero if it does not run, or the system does not report it. */

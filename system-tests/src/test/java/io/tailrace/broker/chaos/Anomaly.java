@@ -42,6 +42,16 @@ public record Anomaly(Kind kind, String detail) {
         NO_RECOVERY,
         /** A class of faults of which there was none: the run says nothing of it. */
         NO_FAULT,
+        /** The status hid a problem, or reported one that did not exist. */
+        WRONG_STATUS,
+        /** A page, a share group or a client of the registry got a result that the documentation rules out. */
+        WRONG_RESULT,
+        /** A node ended by itself, or logged an exception that only a bug causes. */
+        NODE_FAILURE,
+        /** A restored cluster differs from the one that was backed up. */
+        RESTORE_DIFFERS,
+        /** The use of a resource kept growing under a steady load. */
+        LEAK,
         /** A commit with an unknown outcome took effect after a later one: Kafka does not forbid it. */
         LATE_COMMIT;
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -16,6 +18,7 @@ abstract class ClientLoop implements AutoCloseable {
 
     final History history;
     final Random random;
+    private final Map<String, Object> settings = new HashMap<>();
     private final CountDownLatch ended = new CountDownLatch(1);
     private final Thread thread;
     private volatile boolean wanted = true;
@@ -24,6 +27,19 @@ abstract class ClientLoop implements AutoCloseable {
         this.history = history;
         this.random = new Random(seed);
         this.thread = new Thread(this::run, "chaos-" + name);
+    }
+
+    /** Adds settings for the loop's clients, such as a login. Call it before {@link #start}. */
+    final ClientLoop with(Map<String, Object> more) {
+        settings.putAll(more);
+        return this;
+    }
+
+    /** Returns a client's configuration, in which the settings of {@link #with} override the defaults. */
+    final Map<String, Object> configured(Map<String, Object> defaults) {
+        Map<String, Object> config = new HashMap<>(defaults);
+        config.putAll(settings);
+        return config;
     }
 
     void start() {

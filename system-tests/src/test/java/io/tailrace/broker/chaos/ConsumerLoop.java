@@ -81,7 +81,7 @@ final class ConsumerLoop extends ClientLoop {
             config.put("session.timeout.ms", 6_000);
             config.put("heartbeat.interval.ms", 300);
         }
-        return config;
+        return configured(config);
     }
 
     @Override

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -69,6 +70,64 @@ public final class History {
                 .filter(operation -> operation instanceof Send send && (send.outcome() == Outcome.OK) == acknowledged)
                 .map(Send.class::cast)
                 .toList();
+    }
+
+    /**
+     * Forgets the records that retention was entitled to delete, and the commits below them. This bounds the history of a
+     * long run. A record that was deleted too early stays, so {@link Checker} reports it as lost. No client may be running.
+     *
+     * @param starts the log start offset of each partition
+     * @param expiredMs retention may have deleted the records that were sent before this time
+     */
+    synchronized void forgetExpired(Map<TopicPartition, Long> starts, long expiredMs) {
+        Set<Long> retained = new HashSet<>();
+        for (Operation operation : operations) {
+            if (operation instanceof Send send && send.offset() >= starts.get(send.partition())) {
+                retained.add(send.value());
+            } else if (operation instanceof Poll poll) {
+                poll.seen().stream()
+                        .filter(seen -> seen.offset() >= starts.get(seen.partition()))
+                        .forEach(seen -> retained.add(seen.value()));
+            }
+        }
+        Set<Long> expired = new HashSet<>();
+        for (Operation operation : operations) {
+            if (operation instanceof Send send && send.beganMs() < expiredMs && !retained.contains(send.value())) {
+                expired.add(send.value());
+            }
+        }
+        operations.replaceAll(operation -> operation instanceof Poll it
+                ? new Poll(
+                        it.consumer(),
+                        it.mode(),
+                        it.span(),
+                        it.endedMs(),
+                        it.seen().stream()
+                                .filter(seen -> !expired.contains(seen.value()))
+                                .toList())
+                : operation);
+        operations.removeIf(operation -> switch (operation) {
+            case Send it -> expired.contains(it.value());
+            case Operation.Transaction it ->
+                it.values().isEmpty() || it.values().stream().anyMatch(expired::contains);
+            case Poll it -> it.seen().isEmpty();
+            case Operation.Commit it -> it.endedMs() < expiredMs && it.offset() < starts.get(it.partition());
+            case Operation.Committed it -> it.beganMs() < expiredMs && it.offset() < starts.get(it.partition());
+            case Operation.Accepted it -> it.offset() < starts.get(it.partition());
+        });
+        polledValues.removeAll(expired);
+    }
+
+    /** Forgets the final read, so that the run can continue and end with another one. */
+    synchronized void forgetFinalRead() {
+        operations.removeIf(operation -> operation instanceof Poll poll && poll.mode() == Mode.FINAL);
+    }
+
+    /** Returns the events since the last call, and forgets them. */
+    synchronized List<String> takeEvents() {
+        List<String> taken = List.copyOf(events);
+        events.clear();
+        return taken;
     }
 
     /** Judges the history of one group that has read all records. */

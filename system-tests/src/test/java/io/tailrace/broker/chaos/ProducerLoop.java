@@ -94,7 +94,7 @@ final class ProducerLoop extends ClientLoop {
         Semaphore room = new Semaphore(IN_FLIGHT_MAX);
         boolean[] unusable = {false};
         KafkaProducer<Void, ByteBuffer> producer =
-                new KafkaProducer<>(config(bootstrap), new VoidSerializer(), new ByteBufferSerializer());
+                new KafkaProducer<>(configured(config(bootstrap)), new VoidSerializer(), new ByteBufferSerializer());
         try {
             long sequence = 0;
             while (lives(untilMs) && !unusable[0]) {

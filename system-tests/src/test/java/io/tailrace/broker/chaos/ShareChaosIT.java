@@ -13,20 +13,16 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.header.Headers;
@@ -147,7 +143,14 @@ class ShareChaosIT {
         List<ClientLoop> loops = new ArrayList<>();
         for (Sharers each : groups) {
             for (int i = 0; i < MEMBERS; i++) {
-                loops.add(new Member(each, cluster.bootstrap(), SEED + loops.size()));
+                loops.add(new ShareLoop(
+                        cluster.bootstrap(),
+                        TOPIC,
+                        each.group(),
+                        each.isByKey(),
+                        each.ledger(),
+                        history,
+                        SEED + loops.size()));
             }
         }
         Writer writer = new Writer(cluster.bootstrap());
@@ -227,88 +230,6 @@ class ShareChaosIT {
                                 }
                             });
                     rest(10);
-                }
-            }
-        }
-    }
-
-    /** Accepts most, and releases and rejects some. */
-    private final class Member extends ClientLoop {
-
-        private final Sharers sharers;
-        private final ShareLedger ledger;
-        private final String bootstrap;
-
-        Member(Sharers sharers, String bootstrap, long seed) {
-            super("member", ShareChaosIT.this.history, seed);
-            this.sharers = sharers;
-            this.ledger = sharers.ledger();
-            this.bootstrap = bootstrap;
-        }
-
-        @Override
-        void live(long untilMs) {
-            Map<String, Object> config = new HashMap<>(Map.of(
-                    "bootstrap.servers",
-                    bootstrap,
-                    "group.id",
-                    sharers.group(),
-                    "share.acknowledgement.mode",
-                    "explicit",
-                    "share.acquire.mode",
-                    "record_limit",
-                    "max.poll.records",
-                    20));
-            KafkaShareConsumer<String, String> consumer =
-                    new KafkaShareConsumer<>(config, new StringDeserializer(), new StringDeserializer());
-            try {
-                consumer.subscribe(List.of(TOPIC));
-                while (lives(untilMs)) {
-                    work(consumer);
-                }
-            } finally {
-                consumer.close(random.nextBoolean() ? Duration.ZERO : Duration.ofSeconds(5));
-            }
-        }
-
-        private void work(KafkaShareConsumer<String, String> consumer) {
-            Map<Long, AcknowledgeType> said = new HashMap<>();
-            List<Long> late = new ArrayList<>();
-            for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(200))) {
-                if (sharers.isByKey() && ledger.isLate(record.key(), record.offset())) {
-                    late.add(record.offset());
-                }
-                AcknowledgeType type =
-                        switch (random.nextInt(20)) {
-                            case 0 -> AcknowledgeType.RELEASE;
-                            case 1 -> AcknowledgeType.REJECT;
-                            default -> AcknowledgeType.ACCEPT;
-                        };
-                consumer.acknowledge(record, type);
-                said.put(record.offset(), type);
-            }
-            if (said.isEmpty()) {
-                return;
-            }
-            boolean confirmed;
-            try {
-                var told = consumer.commitSync(Duration.ofSeconds(20)).values();
-                confirmed = !told.isEmpty() && told.stream().allMatch(Optional::isEmpty);
-            } catch (KafkaException lost) {
-                confirmed = false;
-            }
-            if (confirmed) {
-                late.forEach(ledger::outOfOrder);
-            }
-            for (Map.Entry<Long, AcknowledgeType> each : said.entrySet()) {
-                if (each.getValue() != AcknowledgeType.RELEASE) {
-                    if (!confirmed) {
-                        ledger.unsure(each.getKey());
-                    } else if (each.getValue() == AcknowledgeType.ACCEPT) {
-                        ledger.accepted(each.getKey());
-                    } else {
-                        ledger.rejected(each.getKey());
-                    }
                 }
             }
         }

@@ -38,6 +38,7 @@ final class TransactionLoop extends ClientLoop {
     private final String bootstrap;
     private final List<TopicPartition> partitions;
     private final String transactionalId;
+    private int maxPauseMs = 200;
 
     TransactionLoop(
             String bootstrap, List<TopicPartition> partitions, String transactionalId, History history, long seed) {
@@ -47,8 +48,14 @@ final class TransactionLoop extends ClientLoop {
         this.transactionalId = transactionalId;
     }
 
-    private static KafkaProducer<Void, ByteBuffer> producer(String bootstrap, String transactionalId) {
-        Map<String, Object> config = new HashMap<>(ProducerLoop.config(bootstrap));
+    /** Sets the longest pause between two transactions. Call it before {@link #start}. */
+    TransactionLoop pausing(int maxMs) {
+        maxPauseMs = maxMs;
+        return this;
+    }
+
+    private static KafkaProducer<Void, ByteBuffer> producer(Map<String, Object> settings, String transactionalId) {
+        Map<String, Object> config = new HashMap<>(settings);
         config.put("transactional.id", transactionalId);
         config.put("transaction.timeout.ms", TIMEOUT_MS);
         KafkaProducer<Void, ByteBuffer> producer =
@@ -58,7 +65,11 @@ final class TransactionLoop extends ClientLoop {
 
     /** Ends what the last producer of that id has left open. */
     static void settle(String bootstrap, String transactionalId) {
-        try (KafkaProducer<Void, ByteBuffer> producer = producer(bootstrap, transactionalId)) {
+        settle(ProducerLoop.config(bootstrap), transactionalId);
+    }
+
+    static void settle(Map<String, Object> config, String transactionalId) {
+        try (KafkaProducer<Void, ByteBuffer> producer = producer(config, transactionalId)) {
             producer.initTransactions();
         }
     }
@@ -66,13 +77,14 @@ final class TransactionLoop extends ClientLoop {
     @Override
     void live(long untilMs) throws Exception {
         int id = ProducerLoop.PRODUCERS.incrementAndGet();
-        KafkaProducer<Void, ByteBuffer> producer = producer(bootstrap, transactionalId);
+        KafkaProducer<Void, ByteBuffer> producer =
+                producer(configured(ProducerLoop.config(bootstrap)), transactionalId);
         try {
             producer.initTransactions();
             long sequence = 0;
             while (lives(untilMs)) {
                 sequence += transaction(producer, id, sequence);
-                rest(random.nextInt(200));
+                rest(random.nextInt(maxPauseMs));
             }
         } finally {
             producer.close(Duration.ZERO);
