@@ -36,7 +36,9 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 maxPendingBytes,
                 maxFetchBytes,
                 security,
-                AutoCreate.ALWAYS));
+                AutoCreate.ALWAYS,
+                "",
+                false));
     }
 
     /** Returns the default options for these brokers, given as {@code host:port} and separated by commas. */
@@ -51,7 +53,9 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 32 << 20,
                 8 << 20,
                 ClientSecurity.none(),
-                AutoCreate.ALWAYS));
+                AutoCreate.ALWAYS,
+                "",
+                false));
     }
 
     /** Returns the {@code host:port} of the brokers to contact first. The client discovers the others through them. */
@@ -112,6 +116,16 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
         return values.autoCreateTopics != AutoCreate.NEVER;
     }
 
+    /** Returns the rack in which this client runs, or the empty string, which is the default. */
+    public String rack() {
+        return values.rack;
+    }
+
+    /** Returns true if records without a key go to leaders in the client's rack. The default is false. */
+    public boolean rackAwarePartitioner() {
+        return values.rackAwarePartitioner;
+    }
+
     /** Returns the compression as this client's own enum, which does not depend on the version of kafka-clients. */
     Compression packing() {
         return values.compression;
@@ -133,7 +147,9 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 values.maxPendingBytes,
                 values.maxFetchBytes,
                 values.security,
-                values.autoCreateTopics));
+                values.autoCreateTopics,
+                values.rack,
+                values.rackAwarePartitioner));
     }
 
     public ClientOptions withRequestTimeout(Duration timeout) {
@@ -147,7 +163,9 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 values.maxPendingBytes,
                 values.maxFetchBytes,
                 values.security,
-                values.autoCreateTopics));
+                values.autoCreateTopics,
+                values.rack,
+                values.rackAwarePartitioner));
     }
 
     public ClientOptions withDeliveryTimeout(Duration timeout) {
@@ -161,7 +179,9 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 values.maxPendingBytes,
                 values.maxFetchBytes,
                 values.security,
-                values.autoCreateTopics));
+                values.autoCreateTopics,
+                values.rack,
+                values.rackAwarePartitioner));
     }
 
     public ClientOptions withCompression(Compression type) {
@@ -175,7 +195,9 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 values.maxPendingBytes,
                 values.maxFetchBytes,
                 values.security,
-                values.autoCreateTopics));
+                values.autoCreateTopics,
+                values.rack,
+                values.rackAwarePartitioner));
     }
 
     /**
@@ -197,7 +219,9 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 values.maxPendingBytes,
                 values.maxFetchBytes,
                 values.security,
-                values.autoCreateTopics));
+                values.autoCreateTopics,
+                values.rack,
+                values.rackAwarePartitioner));
     }
 
     public ClientOptions withMaxPendingBytes(long bytes) {
@@ -211,7 +235,9 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 bytes,
                 values.maxFetchBytes,
                 values.security,
-                values.autoCreateTopics));
+                values.autoCreateTopics,
+                values.rack,
+                values.rackAwarePartitioner));
     }
 
     public ClientOptions withMaxFetchBytes(int bytes) {
@@ -225,7 +251,9 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 values.maxPendingBytes,
                 bytes,
                 values.security,
-                values.autoCreateTopics));
+                values.autoCreateTopics,
+                values.rack,
+                values.rackAwarePartitioner));
     }
 
     public ClientOptions withSecurity(ClientSecurity other) {
@@ -239,7 +267,9 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 values.maxPendingBytes,
                 values.maxFetchBytes,
                 other,
-                values.autoCreateTopics));
+                values.autoCreateTopics,
+                values.rack,
+                values.rackAwarePartitioner));
     }
 
     /**
@@ -261,7 +291,41 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 values.maxPendingBytes,
                 values.maxFetchBytes,
                 values.security,
-                when));
+                when,
+                values.rack,
+                values.rackAwarePartitioner));
+    }
+
+    /**
+     * Names the rack in which this client runs, as the brokers' {@code broker.rack} does. If the brokers are set up for
+     * it, the client then reads from replicas in that rack, and its groups give it partitions that it can read there.
+     */
+    public ClientOptions withRack(String rack) {
+        return withRack(rack.strip(), values.rackAwarePartitioner);
+    }
+
+    /**
+     * With true, records without a key go only to partitions whose leader is in the client's {@link #rack}, if the topic
+     * has any. Use it only if producers are spread evenly over the racks.
+     */
+    public ClientOptions withRackAwarePartitioner(boolean isEnabled) {
+        return withRack(values.rack, isEnabled);
+    }
+
+    private ClientOptions withRack(String rack, boolean rackAwarePartitioner) {
+        return new ClientOptions(new Values(
+                values.bootstrapServers,
+                values.clientId,
+                values.requestTimeout,
+                values.deliveryTimeout,
+                values.compression,
+                values.maxBatchBytes,
+                values.maxPendingBytes,
+                values.maxFetchBytes,
+                values.security,
+                values.autoCreateTopics,
+                rack,
+                rackAwarePartitioner));
     }
 
     @Override
@@ -296,7 +360,9 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
             long maxPendingBytes,
             int maxFetchBytes,
             ClientSecurity security,
-            AutoCreate autoCreateTopics) {
+            AutoCreate autoCreateTopics,
+            String rack,
+            boolean rackAwarePartitioner) {
 
         private Values {
             bootstrapServers = List.copyOf(bootstrapServers);

@@ -63,6 +63,8 @@ public final class KafkaProperties {
         withoutEffect().forEach(name -> log.warn("{}={} has no effect in this client", name, all.get(name)));
         ClientOptions options = ClientOptions.of(text("bootstrap.servers", "localhost:9092"))
                 .withClientId(text("client.id", "tailrace"))
+                .withRack(text("client.rack", ""))
+                .withRackAwarePartitioner(read("partitioner.rack.aware", false, Boolean::valueOf))
                 .withCompression(read(
                         "compression.type", Compression.NONE, it -> Compression.valueOf(it.toUpperCase(Locale.ROOT))))
                 .withSecurity(ClientSecurity.of(texts()));

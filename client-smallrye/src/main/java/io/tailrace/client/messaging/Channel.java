@@ -17,7 +17,8 @@ final class Channel {
 
     private static final String ALL_CHANNELS = "kafka.";
 
-    private static final String BROKERS = "bootstrap.servers";
+    /** The properties that deployments set by environment variables. */
+    private static final List<String> OF_DEPLOYMENT = List.of("bootstrap.servers", "client.rack");
 
     private final Config config;
     private final String name;
@@ -78,9 +79,10 @@ final class Channel {
                         .ifPresent(value -> all.put(each.substring(ALL_CHANNELS.length()), value));
             }
         }
-        // Look up kafka.bootstrap.servers explicitly. If an environment variable sets it, getPropertyNames() lists it
-        // with a different spelling.
-        application.getOptionalValue(ALL_CHANNELS + BROKERS, String.class).ifPresent(value -> all.put(BROKERS, value));
+        // If an environment variable sets a property, getPropertyNames() lists it with a different spelling.
+        for (String each : OF_DEPLOYMENT) {
+            application.getOptionalValue(ALL_CHANNELS + each, String.class).ifPresent(value -> all.put(each, value));
+        }
         for (String each : config.getPropertyNames()) {
             config.getOptionalValue(each, String.class).ifPresent(value -> all.put(each, value));
         }

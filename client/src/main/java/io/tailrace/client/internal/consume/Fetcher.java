@@ -41,7 +41,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches a stream's partitions from their leaders. It follows new leaders, waits for unreachable brokers, and continues after
+ * Fetches a stream's partitions from their leaders, or from the replicas that these name. It follows new leaders, waits for unreachable brokers, and continues after
  * records that retention has deleted. It runs only on the client's context.
  */
 public final class Fetcher {
@@ -149,13 +149,14 @@ public final class Fetcher {
         brokers.release(fetches);
     }
 
-    /** Fetches from each leader that has no fetch in flight and no unconsumed records. */
+    /** Fetches from each node that has no fetch in flight and no unconsumed records. */
     void fetch() {
         if (ended) {
             return;
         }
         grow();
-        Map<Integer, List<PartitionCursor>> byLeader = new HashMap<>();
+        long nowMs = SteadyClock.nowMs();
+        Map<Integer, List<PartitionCursor>> byNode = new HashMap<>();
         for (PartitionCursor cursor : List.copyOf(cursors.values())) {
             if (cursor.isBusy || cursor.isPaused) {
                 continue;
@@ -167,11 +168,14 @@ public final class Fetcher {
             } else if (leader < 0) {
                 brokers.forget(cursor.partition.topic());
                 fetchIn(PAUSE_MS);
-            } else if (!asked.contains(leader) && !arrived.isFrom(leader)) {
-                byLeader.computeIfAbsent(leader, first -> new ArrayList<>()).add(cursor);
+            } else {
+                int node = cursor.replica.choose(leader, nowMs);
+                if (!asked.contains(node) && !arrived.isFrom(node)) {
+                    byNode.computeIfAbsent(node, first -> new ArrayList<>()).add(cursor);
+                }
             }
         }
-        byLeader.forEach(this::fetch);
+        byNode.forEach(this::fetch);
     }
 
     /** Invalidates metadata with another id. Either it is outdated or the topic was recreated; a new lookup decides. */
@@ -247,30 +251,31 @@ public final class Fetcher {
         return !Retries.isRetriable(cause) || owner == Owner.USER && cause instanceof UnknownTopicOrPartitionException;
     }
 
-    private void fetch(int leader, List<PartitionCursor> fetched) {
-        asked.add(leader);
+    private void fetch(int node, List<PartitionCursor> fetched) {
+        asked.add(node);
         fetched.forEach(cursor -> cursor.isBusy = true);
         FetchRequestData request = request(fetched);
         Map<Uuid, String> names = new HashMap<>();
         request.topics().forEach(topic -> names.put(topic.topicId(), topic.topic()));
         int version = names.containsKey(Uuid.ZERO_UUID) ? FETCH_BY_NAME_VERSION : FETCH_BY_ID_VERSION;
-        brokers.node(leader, fetches)
+        brokers.node(node, fetches)
                 .compose(connection -> connection.<FetchResponseData>ask(request, version))
                 .map(response -> read(response, fetched, names))
                 .onComplete(done -> {
-                    asked.remove(leader);
+                    asked.remove(node);
                     if (ended) {
                         return;
                     }
                     if (done.succeeded()) {
                         if (!done.result().isEmpty()) {
-                            arrived.add(leader, done.result());
+                            arrived.add(node, done.result());
                             arrival.run();
                         }
                         fetch();
                     } else if (Retries.isRetriable(done.cause())) {
                         fetched.forEach(cursor -> {
                             cursor.isBusy = false;
+                            cursor.replica.fail(SteadyClock.nowMs());
                             brokers.forget(cursor.partition.topic());
                         });
                         fetchIn(PAUSE_MS);
@@ -290,7 +295,11 @@ public final class Fetcher {
                         .setPartition(cursor.partition.partition())
                         .setFetchOffset(cursor.offset)
                         .setPartitionMaxBytes(PARTITION_BYTES)));
+        long nowMs = SteadyClock.nowMs();
+        // Without a rack, a leader serves the records itself.
+        boolean namesRack = fetched.stream().allMatch(cursor -> cursor.replica.acceptsRedirect(nowMs));
         return new FetchRequestData()
+                .setRackId(namesRack ? options.rack() : "")
                 .setMaxWaitMs(WAIT_MS)
                 .setMinBytes(1)
                 .setMaxBytes(options.maxFetchBytes())
@@ -321,7 +330,10 @@ public final class Fetcher {
     private void read(PartitionCursor cursor, PartitionData data, Deque<Part> parts) {
         cursor.isBusy = false;
         Errors error = Errors.forCode(data.errorCode());
-        if (error == Errors.OFFSET_OUT_OF_RANGE) {
+        if (error != Errors.NONE && cursor.replica.fail(SteadyClock.nowMs())) {
+            // A follower may lag, so only the leader's error counts.
+            brokers.forget(cursor.partition.topic());
+        } else if (error == Errors.OFFSET_OUT_OF_RANGE) {
             reposition(cursor);
         } else if (error == Errors.CORRUPT_MESSAGE) {
             failure.accept(error.exception("%s cannot be read at offset %d: the broker reports a corrupt batch there"
@@ -331,6 +343,8 @@ public final class Fetcher {
                 throw error.exception();
             }
             brokers.forget(cursor.partition.topic());
+        } else if (data.preferredReadReplica() >= 0) {
+            cursor.replica.redirect(data.preferredReadReplica(), SteadyClock.nowMs());
         } else if (data.records() instanceof MemoryRecords bytes && bytes.sizeInBytes() > 0) {
             cursor.isBusy = true;
             cursors.remove(cursor.partition);

@@ -28,6 +28,7 @@ import org.apache.kafka.common.message.SyncGroupRequestData.SyncGroupRequestAssi
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The subscriptions and assignments of a classic group, and how its leader assigns partitions. It uses the assignors of Kafka's
@@ -43,9 +44,11 @@ public final class GroupAssignment {
     private GroupAssignment() {}
 
     /** Encodes a member's topics and owned partitions. */
-    static byte[] subscription(Collection<String> topics, Collection<TopicPartition> owned, int generation) {
+    static byte[] subscription(
+            Collection<String> topics, Collection<TopicPartition> owned, int generation, @Nullable String rack) {
         ConsumerProtocolSubscription subscription = new ConsumerProtocolSubscription()
                 .setTopics(List.copyOf(new TreeSet<>(topics)))
+                .setRackId(rack)
                 .setGenerationId(generation);
         for (TopicPartition partition : owned) {
             ConsumerProtocolSubscription.TopicPartition topic =

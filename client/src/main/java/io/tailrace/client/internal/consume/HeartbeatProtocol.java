@@ -102,6 +102,7 @@ final class HeartbeatProtocol implements GroupProtocol {
         ConsumerGroupHeartbeatRequestData request = request();
         if (epoch == 0) {
             request.setRebalanceTimeoutMs(REBALANCE_TIMEOUT_MS)
+                    .setRackId(brokers.rack())
                     .setSubscribedTopicNames(topics)
                     .setTopicPartitions(List.of());
         } else {

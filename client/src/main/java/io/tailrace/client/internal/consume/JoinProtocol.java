@@ -176,7 +176,7 @@ final class JoinProtocol implements GroupProtocol {
                 .setRebalanceTimeoutMs(REBALANCE_TIMEOUT_MS)
                 .setProtocolType(PROTOCOL_TYPE);
         byte[] subscription =
-                GroupAssignment.subscription(topics, member.owned().keySet(), generation);
+                GroupAssignment.subscription(topics, member.owned().keySet(), generation, brokers.rack());
         for (String assignor : isEager
                 ? List.of(GroupAssignment.RANGE, GroupAssignment.COOPERATIVE)
                 : List.of(GroupAssignment.COOPERATIVE)) {

@@ -25,6 +25,8 @@ public final class PartitionCursor {
     /** The time since which the metadata has lacked this partition; 0 if it is present. */
     long missingSinceMs;
 
+    final ReadReplica replica = new ReadReplica();
+
     public PartitionCursor(TopicPartition partition, long offset, long endOffset) {
         this.partition = partition;
         this.offset = offset;

@@ -100,6 +100,7 @@ public final class SharingMember implements Lifecycle.Part {
                 .setGroupId(group)
                 .setMemberId(id)
                 .setMemberEpoch(withEpoch)
+                .setRackId(withEpoch == 0 ? brokers.rack() : null)
                 .setSubscribedTopicNames(withEpoch == 0 ? topics : null);
         return brokers.coordinator(group)
                 .compose(connection -> connection.<ShareGroupHeartbeatResponseData>ask(request, VERSION))

@@ -78,6 +78,7 @@ public final class Brokers {
     private final Retries attempts;
     private final List<SocketAddress> bootstrap;
     private final Map<Integer, SocketAddress> nodes = new HashMap<>();
+    private final Set<Integer> nodesInRack = new HashSet<>();
     private final Map<String, Future<TopicView>> topics = new HashMap<>();
     private final Map<Uuid, String> topicNames = new HashMap<>();
 
@@ -165,6 +166,16 @@ public final class Brokers {
         return address == null
                 ? Future.failedFuture(new LeaderNotAvailableException("node " + id + " is not known"))
                 : connections.to(address, use);
+    }
+
+    /** Returns the client's rack as requests carry it: null if it has none. */
+    public @Nullable String rack() {
+        return options.rack().isEmpty() ? null : options.rack();
+    }
+
+    /** Returns true if the node is in the client's rack. */
+    public boolean isInRack(int node) {
+        return nodesInRack.contains(node);
     }
 
     public void release(Use use) {
@@ -402,6 +413,10 @@ public final class Brokers {
                     response.brokers()
                             .forEach(broker -> nodes.put(
                                     broker.nodeId(), SocketAddress.inetSocketAddress(broker.port(), broker.host())));
+                    nodesInRack.clear();
+                    response.brokers().stream()
+                            .filter(broker -> options.rack().equals(broker.rack()))
+                            .forEach(broker -> nodesInRack.add(broker.nodeId()));
                     for (MetadataResponseTopic topic : response.topics()) {
                         if (topic.errorCode() == Errors.NONE.code() && topic.name() != null) {
                             topicNames.put(topic.topicId(), topic.name());

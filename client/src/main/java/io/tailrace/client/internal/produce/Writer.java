@@ -8,6 +8,7 @@ import io.tailrace.client.internal.net.Connections;
 import io.tailrace.client.internal.net.Lifecycle;
 import io.tailrace.client.internal.produce.PartitionQueue.Batch;
 import io.tailrace.client.internal.runtime.Retries;
+import io.tailrace.protocol.ClientRack;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -27,6 +28,7 @@ import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.BufferExhaustedException;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
@@ -64,6 +66,7 @@ public final class Writer implements Lifecycle.Part {
     private static final int TRANSACTIONAL_PRODUCE_VERSION = 11;
 
     private static final short ACKS_ALL = -1;
+    private static final int[] NO_PARTITIONS = {};
     private static final long PAUSE_MS = 50;
     private static final int BATCH_OVERHEAD_BYTES = 128;
 
@@ -259,7 +262,7 @@ public final class Writer implements Lifecycle.Part {
 
     private void enqueue(Outgoing record, TopicView topic, boolean mayBeNew) {
         int partitions = topic.leaders().size();
-        int partition = record.partition != null ? record.partition : choose(record, partitions);
+        int partition = record.partition != null ? record.partition : choose(record, topic.leaders());
         if (partition >= partitions && mayBeNew) {
             brokers.forget(record.topic);
             topic(record.topic)
@@ -305,13 +308,20 @@ public final class Writer implements Lifecycle.Part {
         }
     }
 
-    private int choose(Outgoing record, int partitions) {
+    private int choose(Outgoing record, List<Integer> leaders) {
+        int partitions = leaders.size();
         if (record.key != null) {
             return Utils.toPositive(Utils.murmur2(record.key)) % partitions;
         }
         Integer chosen = stickyPartitions.get(record.topic);
         if (chosen == null) {
-            chosen = ThreadLocalRandom.current().nextInt(partitions);
+            int[] near = options.rackAwarePartitioner()
+                    ? IntStream.range(0, partitions)
+                            .filter(it -> brokers.isInRack(leaders.get(it)))
+                            .toArray()
+                    : NO_PARTITIONS;
+            ThreadLocalRandom random = ThreadLocalRandom.current();
+            chosen = near.length == 0 ? random.nextInt(partitions) : near[random.nextInt(near.length)];
             stickyPartitions.put(record.topic, chosen);
         }
         return chosen;
@@ -431,6 +441,9 @@ public final class Writer implements Lifecycle.Part {
                 .setTransactionalId(identities.transactionalId())
                 .setAcks(ACKS_ALL)
                 .setTimeoutMs(Math.toIntExact(options.requestTimeout().toMillis()));
+        if (!options.rack().isEmpty()) {
+            ClientRack.add(request, options.rack());
+        }
         batches.forEach((queue, batch) -> {
             TopicPartition partition = queue.partition();
             TopicProduceData topic = request.topicData().find(partition.topic(), Uuid.ZERO_UUID);

@@ -22,7 +22,7 @@ class GroupAssignmentTest {
     private static JoinGroupResponseMember member(String id, Set<TopicPartition> owned, String... topics) {
         return new JoinGroupResponseMember()
                 .setMemberId(id)
-                .setMetadata(GroupAssignment.subscription(List.of(topics), owned, 3));
+                .setMetadata(GroupAssignment.subscription(List.of(topics), owned, 3, null));
     }
 
     private static Map<String, Set<TopicPartition>> share(String assignor, List<JoinGroupResponseMember> members) {
