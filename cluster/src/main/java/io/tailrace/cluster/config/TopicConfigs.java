@@ -16,6 +16,7 @@ import io.tailrace.cluster.controller.scaling.WantedReplicas;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.LateSyncs;
+import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.log.LogConfig;
 import io.tailrace.log.TopicSettings;
 import java.util.HashMap;
@@ -176,6 +177,12 @@ public final class TopicConfigs {
                         false,
                         null,
                         "Has no effect: all in-sync replicas sync a batch before it is committed.")
+                .defineInternal(
+                        LeaderRacks.KEY,
+                        LIST,
+                        List.of(),
+                        null,
+                        "The racks in which the topic's leaders should be, in order of preference.")
                 .defineInternal(
                         WantedReplicas.KEY,
                         STRING,

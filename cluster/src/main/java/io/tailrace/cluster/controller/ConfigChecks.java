@@ -8,8 +8,10 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.LateSyncs;
+import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.RemoteImage;
+import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
@@ -25,8 +27,34 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
         if (!values.isOk() || target.kind() != ConfigTarget.Kind.TOPIC) {
             return values;
         }
+        Outcome racks = checkLeaderRacks(target, overrides, image);
+        if (!racks.isOk()) {
+            return racks;
+        }
         Outcome lateSyncs = checkLateSyncs(target, overrides, image);
         return lateSyncs.isOk() ? checkRemoteStorage(target, overrides, image) : lateSyncs;
+    }
+
+    private Outcome checkLeaderRacks(ConfigTarget topic, Map<String, String> overrides, ClusterImage image) {
+        String value = overrides.get(LeaderRacks.KEY);
+        if (value == null || value.equals(image.configs(topic).get(LeaderRacks.KEY))) {
+            return Outcome.ok();
+        }
+        if (LeaderRacks.of(overrides, image).areUnknown()) {
+            List<String> racks = image.brokers().values().stream()
+                    .flatMap(node -> node.rack().stream())
+                    .distinct()
+                    .sorted()
+                    .toList();
+            return Outcome.refused(
+                    Errors.INVALID_CONFIG,
+                    LeaderRacks.KEY + "=" + value + " names no rack of a node. Their racks (broker.rack) are " + racks
+                            + ".");
+        }
+        Outcome nodes = features.checkNodes(LeaderRacks.FEATURE, image);
+        return nodes.isOk()
+                ? nodes
+                : Outcome.refused(Errors.INVALID_CONFIG, LeaderRacks.KEY + " cannot be set. " + nodes.message());
     }
 
     private Outcome checkLateSyncs(ConfigTarget topic, Map<String, String> overrides, ClusterImage image) {

@@ -38,6 +38,7 @@ import io.tailrace.cluster.metadata.ControllerRequest.RegisterBroker;
 import io.tailrace.cluster.metadata.ControllerRequest.ReportFailedReplicas;
 import io.tailrace.cluster.metadata.ControllerRequest.UnregisterBroker;
 import io.tailrace.cluster.metadata.ControllerRequest.UpdateFeatures;
+import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.MetadataRecord.FeatureChanged;
 import io.tailrace.cluster.metadata.NodeLoad;
 import io.tailrace.cluster.metadata.Outcome;
@@ -276,7 +277,9 @@ final class Decisions {
     }
 
     private static boolean setsReplicas(ConfigAlteration alteration) {
-        return alteration.changes().stream().anyMatch(change -> change.key().equals(WantedReplicas.KEY));
+        return alteration.changes().stream()
+                .anyMatch(change ->
+                        change.key().equals(WantedReplicas.KEY) || change.key().equals(LeaderRacks.KEY));
     }
 
     /** Returns true if the request only validates, and must change nothing. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.controller;
 
+import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.PartitionImage;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -40,14 +41,18 @@ final class Leadership {
      * @param minInSync the topic's {@code min.insync.replicas}
      * @param uncleanAllowed the topic's {@code unclean.leader.election.enable}
      */
-    record Rules(IntPredicate active, int minInSync, boolean uncleanAllowed) {
+    record Rules(IntPredicate active, int minInSync, boolean uncleanAllowed, LeaderRacks racks) {
+
+        Rules(IntPredicate active, int minInSync, boolean uncleanAllowed) {
+            this(active, minInSync, uncleanAllowed, LeaderRacks.NONE);
+        }
 
         Rules without(int node) {
-            return new Rules(it -> it != node && active.test(it), minInSync, uncleanAllowed);
+            return new Rules(it -> it != node && active.test(it), minInSync, uncleanAllowed, racks);
         }
 
         Rules withUnclean() {
-            return new Rules(active, minInSync, true);
+            return new Rules(active, minInSync, true, racks);
         }
     }
 
@@ -87,12 +92,13 @@ final class Leadership {
     }
 
     /**
-     * Elects the preferred replica; returns empty unless it is active and in sync. Call this only if another replica
-     * leads.
+     * Elects the preferred replica; returns empty unless it is active and in sync. A replica in a better one of the topic's
+     * {@link LeaderRacks} than the leader's takes precedence. Call this only if another replica leads.
      */
     static Optional<PartitionImage> preferred(PartitionImage before, Rules rules) {
-        int preferred = before.replicas().get(0);
-        return before.isr().contains(preferred) && rules.active().test(preferred)
+        LeaderRacks racks = rules.racks();
+        int preferred = first(racks.sorted(before.replicas()), before.isr(), rules.active());
+        return preferred == before.replicas().get(0) || racks.rank(preferred) < racks.rank(before.leader())
                 ? Optional.of(before.withLeader(preferred).after(before))
                 : Optional.empty();
     }
@@ -139,7 +145,7 @@ final class Leadership {
         }
         int leader = isr.contains(before.leader()) && rules.active().test(before.leader())
                 ? before.leader()
-                : first(replicas, isr, rules.active());
+                : first(rules.racks().sorted(replicas), isr, rules.active());
         PartitionImage led = placed.withIsr(isr).withLeader(leader);
         if (minus(isr, before.late()).size() >= placed.effectiveMinIsr(rules.minInSync()) || trusted.isEmpty()) {
             return led.withElr(List.of(), List.of()).withLate(intersect(intersect(before.late(), isr), trusted));

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.controller;
 
+import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.ControllerRequest.NewTopic;
 import io.tailrace.cluster.metadata.ImportState;
+import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.MetadataRecord;
 import io.tailrace.cluster.metadata.MirrorChange;
 import io.tailrace.cluster.metadata.Outcome;
@@ -14,6 +17,7 @@ import io.tailrace.protocol.mirror.MirrorProtocol;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -53,8 +57,10 @@ final class MirrorChanges {
             return Outcome.refused(Errors.INVALID_REQUEST, "The mirror has been stopped.");
         }
         Draft trial = new Draft(draft.image());
-        ControllerReply reply =
-                creation.decide(new ControllerRequest.CreateTopics(List.of(change.topic()), false), ids, trial);
+        ControllerReply reply = creation.decide(
+                new ControllerRequest.CreateTopics(List.of(withoutForeignRacks(change.topic(), draft.image())), false),
+                ids,
+                trial);
         Outcome outcome =
                 ((ControllerReply.TopicsCreated) reply).topics().getFirst().outcome();
         if (!outcome.isOk()) {
@@ -64,6 +70,16 @@ final class MirrorChanges {
         Map<String, String> configs = new TreeMap<>(topic.configs());
         configs.put(ImportState.KEY, new ImportState(change.source(), ImportState.FOLLOWING).text());
         return draft.emit(new MetadataRecord.TopicCreated(topic.name(), topic.id(), topic.partitions(), configs));
+    }
+
+    /** Drops a preference for racks that only the source cluster has, because it would prevent the import. */
+    private static NewTopic withoutForeignRacks(NewTopic topic, ClusterImage image) {
+        Map<String, Optional<String>> configs = new TreeMap<>(topic.configs());
+        configs.computeIfPresent(
+                LeaderRacks.KEY,
+                (key, value) ->
+                        LeaderRacks.of(Map.of(key, value.orElse("")), image).areUnknown() ? null : value);
+        return new NewTopic(topic.name(), topic.partitions(), topic.replicationFactor(), topic.assignment(), configs);
     }
 
     private static Outcome end(List<MirrorChange.SwitchedTopic> topics, Draft draft) {

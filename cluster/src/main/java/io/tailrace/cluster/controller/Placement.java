@@ -2,6 +2,7 @@
 package io.tailrace.cluster.controller;
 
 import io.tailrace.cluster.metadata.BrokerImage;
+import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.PartitionImage;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -25,6 +27,8 @@ import org.apache.kafka.common.Uuid;
  * Ties are broken by a circular order of the nodes in which neighbours are in different racks. Each topic starts at
  * another position, so that small topics do not pile up on the first node. The followers of a node's partitions are
  * spread, so that its failure loads all others equally.
+ *
+ * <p>If the topic has {@link LeaderRacks}, its first replicas go to these racks, in their order.
  *
  * <p>Fenced or leaving nodes are used last, and never lead. Disk usage is ignored.
  */
@@ -61,6 +65,20 @@ public final class Placement {
      * @param replicationFactor at most {@link #nodeCount}
      */
     public List<List<Integer>> replicas(Uuid topicId, List<PartitionImage> before, int count, int replicationFactor) {
+        return replicas(topicId, before, count, replicationFactor, List.of());
+    }
+
+    /** @param leaderRacks the racks of the first replicas; those without a usable node are skipped */
+    List<List<Integer>> replicas(
+            Uuid topicId, List<PartitionImage> before, int count, int replicationFactor, List<String> leaderRacks) {
+        // For each of the first replicas, all racks but its own.
+        List<Set<String>> excluded = new ArrayList<>();
+        for (String wanted : leaderRacks) {
+            Set<String> racks = usable.stream().map(Placement::rack).collect(Collectors.toSet());
+            if (racks.remove(wanted)) {
+                excluded.add(racks);
+            }
+        }
         long bits = topicId.getMostSignificantBits() ^ topicId.getLeastSignificantBits();
         int start = (int) Long.remainderUnsigned(bits ^ (bits >>> 32), usable.size());
         Shares leaders = new Shares(usable, start + before.size());
@@ -74,7 +92,7 @@ public final class Placement {
         // replica counts.
         List<List<Integer>> placed = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            int leader = leaders.take(List.of(), Set.of());
+            int leader = leaders.take(List.of(), excluded.isEmpty() ? Set.of() : excluded.getFirst());
             replicas.add(leader);
             placed.add(new ArrayList<>(List.of(leader)));
         }
@@ -88,7 +106,7 @@ public final class Placement {
             Set<String> taken = new HashSet<>(Set.of(replicas.rack(chosen.getFirst())));
             while (chosen.size() < replicationFactor) {
                 Shares from = chosen.size() < usable.size() ? replicas : others;
-                int follower = from.take(chosen, taken);
+                int follower = from.take(chosen, chosen.size() < excluded.size() ? excluded.get(chosen.size()) : taken);
                 chosen.add(follower);
                 taken.add(from.rack(follower));
             }

@@ -12,6 +12,7 @@ import io.tailrace.cluster.metadata.ControllerRequest.CreatePartitions;
 import io.tailrace.cluster.metadata.ControllerRequest.DeleteTopics;
 import io.tailrace.cluster.metadata.ControllerRequest.MorePartitions;
 import io.tailrace.cluster.metadata.ControllerRequest.TopicRef;
+import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.MetadataRecord.PartitionsAdded;
 import io.tailrace.cluster.metadata.MetadataRecord.TopicDeleted;
 import io.tailrace.cluster.metadata.Outcome;
@@ -125,10 +126,11 @@ final class TopicChanges {
         if ((long) added * factor > TopicCreation.MAX_REPLICAS_PER_REQUEST) {
             return TopicCreation.tooMany();
         }
+        LeaderRacks racks = LeaderRacks.of(topic.configs(), draft.image());
         Assignment assignment = more.assignments().isPresent()
                 ? TopicCreation.choose(
-                        draft.image(), current, more.assignments().get(), factor)
-                : creation.place(draft.image(), topic.id(), topic.partitions(), added, factor);
+                        draft.image(), current, more.assignments().get(), factor, racks)
+                : creation.place(draft.image(), topic.id(), topic.partitions(), added, factor, racks);
         return assignment.outcome().isOk()
                 ? draft.emit(new PartitionsAdded(topic.id(), assignment.partitions()))
                 : assignment.outcome();

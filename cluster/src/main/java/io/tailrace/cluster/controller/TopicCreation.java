@@ -11,6 +11,7 @@ import io.tailrace.cluster.metadata.ControllerReply.CreatedTopic;
 import io.tailrace.cluster.metadata.ControllerReply.TopicsCreated;
 import io.tailrace.cluster.metadata.ControllerRequest.CreateTopics;
 import io.tailrace.cluster.metadata.ControllerRequest.NewTopic;
+import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.MetadataRecord.TopicCreated;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.PartitionImage;
@@ -96,9 +97,10 @@ final class TopicCreation {
         while (draft.image().topicNames().containsKey(id)) {
             id = ids.next();
         }
+        LeaderRacks racks = LeaderRacks.of(configs, draft.image());
         Assignment assignment = topic.assignment().isEmpty()
-                ? placed(topic, id, replicasLeft, draft.image())
-                : chosen(topic, draft.image());
+                ? placed(topic, id, replicasLeft, racks, draft.image())
+                : chosen(topic, racks, draft.image());
         if (!assignment.outcome.isOk()) {
             return CreatedTopic.refused(topic.name(), assignment.outcome);
         }
@@ -158,13 +160,13 @@ final class TopicCreation {
         return Optional.empty();
     }
 
-    private Assignment placed(NewTopic topic, Uuid id, int replicasLeft, ClusterImage image) {
+    private Assignment placed(NewTopic topic, Uuid id, int replicasLeft, LeaderRacks racks, ClusterImage image) {
         int count = topic.partitions() == -1 ? config.topics().partitions() : topic.partitions();
         int factor = topic.replicationFactor() == -1 ? defaultFactor(image) : topic.replicationFactor();
         if ((long) count * factor > replicasLeft) {
             return Assignment.refused(tooMany());
         }
-        return place(image, id, List.of(), count, factor);
+        return place(image, id, List.of(), count, factor, racks);
     }
 
     /**
@@ -181,7 +183,8 @@ final class TopicCreation {
      * @param before the topic's existing partitions
      */
     @SuppressWarnings("ReferenceEquality") // an unchanged part of the image is the same object
-    Assignment place(ClusterImage image, Uuid topicId, List<PartitionImage> before, int count, int factor) {
+    Assignment place(
+            ClusterImage image, Uuid topicId, List<PartitionImage> before, int count, int factor, LeaderRacks racks) {
         if (image.brokers() != nodes || image.brokerConfigs() != settings) {
             nodes = image.brokers();
             settings = image.brokerConfigs();
@@ -202,13 +205,13 @@ final class TopicCreation {
                     Errors.INVALID_REPLICATION_FACTOR, "All registered nodes are fenced; none could lead."));
         }
         List<PartitionImage> partitions = new ArrayList<>(count);
-        for (List<Integer> replicas : onNodes.replicas(topicId, before, count, factor)) {
-            partitions.add(created(before.size() + partitions.size(), replicas, image));
+        for (List<Integer> replicas : onNodes.replicas(topicId, before, count, factor, racks.names())) {
+            partitions.add(created(before.size() + partitions.size(), racks.sorted(replicas), image));
         }
         return new Assignment(Outcome.ok(), partitions);
     }
 
-    private static Assignment chosen(NewTopic topic, ClusterImage image) {
+    private static Assignment chosen(NewTopic topic, LeaderRacks racks, ClusterImage image) {
         List<List<Integer>> lists = new ArrayList<>(topic.assignment().size());
         for (var entry : topic.assignment().entrySet()) {
             if (entry.getKey() != lists.size()) {
@@ -218,18 +221,18 @@ final class TopicCreation {
             }
             lists.add(entry.getValue());
         }
-        return choose(image, 0, lists, lists.get(0).size());
+        return choose(image, 0, lists, lists.get(0).size(), racks);
     }
 
     /** Creates partitions with the requested replicas, numbered from {@code first}. */
-    static Assignment choose(ClusterImage image, int first, List<List<Integer>> lists, int factor) {
+    static Assignment choose(ClusterImage image, int first, List<List<Integer>> lists, int factor, LeaderRacks racks) {
         List<PartitionImage> partitions = new ArrayList<>(lists.size());
         for (List<Integer> replicas : lists) {
             Optional<Outcome> defect = ManualAssignment.defect(replicas, Optional.of(factor), image);
             if (defect.isPresent()) {
                 return Assignment.refused(defect.get());
             }
-            PartitionImage partition = created(first + partitions.size(), replicas, image);
+            PartitionImage partition = created(first + partitions.size(), racks.sorted(replicas), image);
             if (partition.leader() == PartitionImage.NO_LEADER) {
                 return Assignment.refused(Outcome.refused(
                         Errors.INVALID_REPLICA_ASSIGNMENT,

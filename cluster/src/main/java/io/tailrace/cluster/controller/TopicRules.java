@@ -4,6 +4,7 @@ package io.tailrace.cluster.controller;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ConfigTarget;
+import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.util.Map;
 import java.util.Optional;
@@ -25,7 +26,8 @@ final class TopicRules {
         return new Leadership.Rules(
                 node -> BrokerChanges.isActive(node, image),
                 Integer.parseInt(value(topic, image, TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, "1")),
-                Boolean.parseBoolean(value(topic, image, TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG, "false")));
+                Boolean.parseBoolean(value(topic, image, TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG, "false")),
+                LeaderRacks.of(topic.configs(), image));
     }
 
     private String value(TopicImage topic, ClusterImage image, String key, String last) {

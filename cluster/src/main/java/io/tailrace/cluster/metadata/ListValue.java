@@ -23,7 +23,7 @@ public final class ListValue {
         return String.join(",", edited);
     }
 
-    private static List<String> parts(String list) {
+    static List<String> parts(String list) {
         List<String> parts = new ArrayList<>(Arrays.asList(list.split(",")));
         parts.replaceAll(String::strip);
         parts.removeIf(String::isEmpty);

@@ -5,6 +5,7 @@ import io.tailrace.cluster.controller.ControllerConfig;
 import io.tailrace.cluster.controller.Draft;
 import io.tailrace.cluster.controller.InternalTopic;
 import io.tailrace.cluster.controller.ReassignmentChanges;
+import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.MetadataRecord.PartitionChanged;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -24,7 +25,8 @@ import org.apache.kafka.common.TopicPartition;
  * the leader and the preferred replica, so no data is copied.
  *
  * <p>A partition's leader is moved at most once an hour, unless the controller changes. Coordinator topics are never
- * moved, because their groups would have to find the new coordinator.
+ * moved, because their groups would have to find the new coordinator. A leader stays in the best of its topic's
+ * {@link LeaderRacks}.
  */
 public final class HotLeaders {
 
@@ -38,7 +40,7 @@ public final class HotLeaders {
 
     static final long COOLDOWN_MS = 3_600_000;
 
-    private record Led(TopicImage topic, PartitionImage partition, long bytesPerSecond) {
+    private record Led(TopicImage topic, PartitionImage partition, long bytesPerSecond, LeaderRacks racks) {
 
         TopicPartition name() {
             return new TopicPartition(topic.name(), partition.index());
@@ -74,12 +76,13 @@ public final class HotLeaders {
                 .flatMap(it -> draft.image().topic(it).stream())
                 .toList();
         for (TopicImage topic : busy) {
+            LeaderRacks racks = LeaderRacks.of(topic.configs(), draft.image());
             for (PartitionImage partition : topic.partitions()) {
                 long bytes = loads.bytesInPerSecond(topic.id(), partition.index());
                 if (bytes > 0 && received.containsKey(partition.leader())) {
                     received.merge(partition.leader(), bytes, Long::sum);
                     led.computeIfAbsent(partition.leader(), node -> new ArrayList<>())
-                            .add(new Led(topic, partition, bytes));
+                            .add(new Led(topic, partition, bytes, racks));
                 }
             }
         }
@@ -99,7 +102,9 @@ public final class HotLeaders {
             Optional<Move> best = leaders.stream()
                     .filter(this::isFree)
                     .flatMap(it -> it.partition().isr().stream()
-                            .filter(to -> to != from && received.containsKey(to))
+                            .filter(to -> to != from
+                                    && received.containsKey(to)
+                                    && it.racks().isBest(to, it.partition().replicas()))
                             .map(to -> move(it, from, to, received)))
                     .min(Comparator.comparingLong(Move::hottestAfter));
             if (best.isPresent() && best.get().hottestAfter() < received.getOrDefault(from, 0L)) {

@@ -16,6 +16,7 @@ import io.tailrace.cluster.metadata.ControllerReply.PartitionOutcome;
 import io.tailrace.cluster.metadata.ControllerReply.ReassignmentsAltered;
 import io.tailrace.cluster.metadata.ControllerRequest.AlterReassignments;
 import io.tailrace.cluster.metadata.ControllerRequest.Reassignment;
+import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.MetadataRecord.ConfigChanged;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.util.ArrayList;
@@ -70,6 +71,9 @@ public final class ReplicaMoves {
     private boolean nothingToMove = true;
     private boolean idle;
 
+    /** True if replicas of a topic with leader racks have moved or changed their order, so that its leaders should follow. */
+    private boolean isElectionDue;
+
     /**
      * True if a replica could not be moved for lack of disk space during the current pass over all topics.
      * {@link #wasBlocked} is the same for the previous pass.
@@ -111,7 +115,7 @@ public final class ReplicaMoves {
     /**
      * Stops the controller's automatic moves from undoing a reassignment that an operator has requested. Nodes lose
      * their state "joining", so that they receive no further replicas, spreading over racks ends, and the affected
-     * topics keep the replication factor that the operator chose. A cancellation or a rejected request has no such effect.
+     * topics keep the replication factor that the operator chose. Only {@link LeaderRacks} still apply. A cancellation or a rejected request has no such effect.
      */
     public void leaveToOperator(AlterReassignments request, ControllerReply reply, Draft draft) {
         Set<TopicPartition> moved = reply instanceof ReassignmentsAltered altered
@@ -143,6 +147,10 @@ public final class ReplicaMoves {
                         changes.add(new ConfigChanged(ConfigTarget.topic(it), Map.of(), List.of(WantedReplicas.KEY))));
         draft.emitEach(changes);
         RackSpread.finish(draft);
+        if (placed.stream()
+                .anyMatch(it -> image.configs(ConfigTarget.topic(it.topic())).containsKey(LeaderRacks.KEY))) {
+            restartPass();
+        }
     }
 
     /**
@@ -228,12 +236,14 @@ public final class ReplicaMoves {
         WantedReplicas wanted = internal == null
                 ? WantedReplicas.of(topic.configs(), defaultFactor)
                 : WantedReplicas.atLeast(internal.replicationFactor());
-        TopicMoves plan = new TopicMoves(topic, nodes);
+        LeaderRacks racks = LeaderRacks.of(topic.configs(), draft.image());
+        TopicMoves plan = new TopicMoves(topic, nodes, racks);
         plan.replace(wanted.min(), wanted.max());
         if (nodes.spreadsRacks()) {
             plan.spreadRacks();
         }
         plan.fill();
+        plan.followLeaderRacks();
         if (nodes.isChanging() || !plan.moves().isEmpty()) {
             plan.spreadLeaders();
         }
@@ -241,6 +251,7 @@ public final class ReplicaMoves {
             remember(topic, draft);
         }
         List<Move> moves = plan.moves();
+        isElectionDue |= !moves.isEmpty() && !racks.names().isEmpty();
         blocked |= plan.isBlocked();
         nothingToMove &= moves.isEmpty() && !plan.isMoving() && !plan.isBlocked();
         return new MoveQueue(topic.id(), moves);
@@ -279,6 +290,10 @@ public final class ReplicaMoves {
                     .map(node -> new ConfigChanged(ConfigTarget.broker(node), Map.of(), List.of(ScalingNodes.KEY)))
                     .toList());
             settings = draft.image().brokerConfigs();
+            isElectionDue = true;
+        }
+        if (idle && isElectionDue) {
+            isElectionDue = false;
             if (rebalancesLeaders) {
                 leaders.rebalance(draft);
             }

@@ -3,6 +3,7 @@ package io.tailrace.cluster.controller.scaling;
 
 import io.tailrace.cluster.controller.ReassignmentChanges;
 import io.tailrace.cluster.controller.scaling.MoveQueue.Move;
+import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.protocol.Racks;
@@ -21,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Plans where the replicas of one topic go while nodes join and leave.
  *
- * <p>It moves only the replicas on leaving or lost nodes, those that crowd a rack ({@link RackSpread}), and as many
+ * <p>It moves only the replicas on leaving or lost nodes, those that crowd a rack ({@link RackSpread}), those that the
+ * topic's {@link LeaderRacks} need, and as many
  * others as joining nodes need for an equal share.
  * Afterwards the nodes differ by at most one replica of the topic and one preferred leader, as far as the remaining
  * replicas allow. A move never reduces the number of racks that a partition spans. A partition without a leader does
@@ -50,6 +52,7 @@ final class TopicMoves {
 
     private final TopicImage topic;
     private final ScalingNodes nodes;
+    private final LeaderRacks leaderRacks;
 
     /** By partition: its replicas once this plan is carried out, the preferred leader first. */
     private final List<List<Integer>> targets = new ArrayList<>();
@@ -71,7 +74,8 @@ final class TopicMoves {
     private boolean blocked;
     private boolean shrunk;
 
-    TopicMoves(TopicImage topic, ScalingNodes nodes) {
+    TopicMoves(TopicImage topic, ScalingNodes nodes, LeaderRacks leaderRacks) {
+        this.leaderRacks = leaderRacks;
         this.topic = topic;
         this.nodes = nodes;
         for (PartitionImage partition : topic.partitions()) {
@@ -157,6 +161,42 @@ final class TopicMoves {
         }
     }
 
+    /** Gives each partition a replica in each of the topic's leader racks, as far as it has replicas, and sorts them. */
+    void followLeaderRacks() {
+        int named = leaderRacks.names().size();
+        for (int index = 0; named > 0 && index < targets.size(); index++) {
+            if (isSettled(topic.partitions().get(index))) {
+                for (int rank = 0; rank < named; rank++) {
+                    moveIntoRack(index, rank);
+                }
+                List<Integer> target = targets.get(index);
+                int first = target.getFirst();
+                target.sort(Comparator.comparingInt(leaderRacks::rank));
+                prefer(first, target.getFirst());
+            }
+        }
+    }
+
+    /** Gives up a replica that shares its rack, or else the one in the worst rack, so the number of racks never falls. */
+    private void moveIntoRack(int partition, int rank) {
+        List<Integer> target = targets.get(partition);
+        if (target.stream().anyMatch(node -> leaderRacks.rank(node) == rank)) {
+            return;
+        }
+        Racks racks = nodes.racks();
+        Optional<Integer> giver = target.stream()
+                .filter(node -> leaderRacks.rank(node) > rank || racks.countBeside(node, target) > 1)
+                .max(Comparator.<Integer>comparingInt(node -> racks.countBeside(node, target))
+                        .thenComparingInt(leaderRacks::rank)
+                        .thenComparing(byLoad()));
+        Optional<Integer> taker = nodes.takers().stream()
+                .filter(node -> leaderRacks.rank(node) == rank && nodes.fits(node, nodes.bytes(topic, partition)))
+                .min(byLoad());
+        if (giver.isPresent() && taker.isPresent()) {
+            move(partition, target.indexOf(giver.get()), taker.get());
+        }
+    }
+
     /**
      * Moves replicas from the nodes with the most replicas of this topic to joining nodes, until these have their
      * share.
@@ -185,8 +225,7 @@ final class TopicMoves {
                 int first = target.getFirst();
                 OptionalInt better = target.stream()
                         .mapToInt(it -> it)
-                        .filter(node -> preferred(first) - preferred(node) >= 2
-                                && nodes.takers().contains(node))
+                        .filter(node -> preferred(first) - preferred(node) >= 2 && mayLead(node, target))
                         .findFirst();
                 if (better.isPresent() && isSettled(partition)) {
                     passLead(partition.index(), first, better.getAsInt());
@@ -215,7 +254,7 @@ final class TopicMoves {
         Levelling<Integer> levelling = new Levelling<>(
                 this::preferred,
                 partition -> targets.get(partition).stream()
-                        .filter(nodes.takers()::contains)
+                        .filter(node -> mayLead(node, targets.get(partition)))
                         .toList(),
                 this::passLead);
         for (PartitionImage partition : topic.partitions()) {
@@ -224,6 +263,10 @@ final class TopicMoves {
             }
         }
         levelling.level();
+    }
+
+    private boolean mayLead(int node, List<Integer> target) {
+        return nodes.takers().contains(node) && leaderRacks.isBest(node, target);
     }
 
     private void passLead(int partition, int from, int to) {
@@ -352,6 +395,10 @@ final class TopicMoves {
     private boolean keepsRacks(List<Integer> target, int giver, int taker) {
         if (nodes.rack(giver).equals(nodes.rack(taker))) {
             return true;
+        }
+        if (leaderRacks.rank(giver) < leaderRacks.names().size()
+                && nodes.racks().countBeside(giver, target) == 1) {
+            return false;
         }
         List<Integer> after = new ArrayList<>(target);
         after.set(after.indexOf(giver), taker);

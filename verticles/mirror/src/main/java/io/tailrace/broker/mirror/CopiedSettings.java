@@ -47,7 +47,7 @@ record CopiedSettings(Map<String, Optional<String>> wanted, List<String> rejecte
 
     /** Matches the settings that refer to the source's brokers or storage. */
     private static final Pattern SOURCE_SPECIFIC =
-            Pattern.compile("remote[.].*|local[.].*|.*[.]throttled[.]replicas|replication[.]factor");
+            Pattern.compile("remote[.].*|local[.].*|.*[.]throttled[.]replicas|replication[.]factor|leader[.]racks");
 
     static CopiedSettings of(List<DescribeConfigsResourceResult> original, Map<String, String> defaults) {
         CopiedSettings settings = new CopiedSettings(new TreeMap<>(), new ArrayList<>());
