@@ -65,8 +65,13 @@ public final class ConsumerKind extends ModernKind<ConsumerGroup> {
      * @param image the newest cluster image that this node knows
      */
     public ConsumerKind(ConsumerRules rules, GroupTable groups, Handover classic, Supplier<ClusterImage> image) {
+        this(rules, groups, classic, image, ReadRacks.NONE);
+    }
+
+    public ConsumerKind(
+            ConsumerRules rules, GroupTable groups, Handover classic, Supplier<ClusterImage> image, ReadRacks racks) {
         super(ConsumerGroup.class, groups, new MemberChecks("consumer", "partitions", rules.maxSize()));
-        this.topics = new TopicCounts(image);
+        this.topics = new TopicCounts(image, racks);
         Migration migration = new Migration(rules, topics, classic, members);
         this.rebalance = new ConsumerRebalance(rules, groups, topics, migration);
         this.heartbeats = new ConsumerHeartbeats(groups, rebalance, migration, members);

@@ -107,7 +107,8 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
         }
         boolean resolvedAnew = visible != null && resolve(group, visible, turn);
         long hash = topics.hash(group.subscribedTopics());
-        if (group.epoch() == 0 || changed || resolvedAnew || hash != group.metadataHash()) {
+        boolean hasMoved = !topics.memberRack(next.rackId()).equals(topics.memberRack(former.rackId()));
+        if (group.epoch() == 0 || changed || hasMoved || resolvedAnew || hash != group.metadataHash()) {
             raiseEpoch(group, hash, turn);
         }
         group.checkedTopics().note(topics.identity());
@@ -197,9 +198,10 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
                     member.subscription().instanceId(),
                     reads,
                     group.target(member.memberId()),
-                    group.nextReportMs(member.memberId())));
+                    group.nextReportMs(member.memberId()),
+                    topics.memberRack(member.subscription().rackId())));
         }
-        group.assignor().assign(candidates, counts).forEach((memberId, target) -> {
+        group.assignor().assign(candidates, counts, topics.racks()).forEach((memberId, target) -> {
             if (!target.equals(group.target(memberId))) {
                 turn.persist(ConsumerRecords.target(group.groupId(), memberId, target));
             }

@@ -2,6 +2,7 @@
 package io.tailrace.cluster.group.consumer;
 
 import com.google.re2j.Pattern;
+import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.util.Collections;
@@ -10,23 +11,53 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
 
 /** A view of the cluster image for groups: which topics exist, and how many partitions they have. */
 public final class TopicCounts {
 
     private final Supplier<ClusterImage> image;
+    private final ReadRacks readRacks;
 
     /**
      * @param image supplies the latest image; read when requests are handled, never when records are applied
      */
     public TopicCounts(Supplier<ClusterImage> image) {
+        this(image, ReadRacks.NONE);
+    }
+
+    public TopicCounts(Supplier<ClusterImage> image, ReadRacks readRacks) {
         this.image = image;
+        this.readRacks = readRacks;
+    }
+
+    /** Returns a member's rack as assignors see it: empty if it has none, or if racks are ignored. */
+    public String memberRack(@Nullable String rackId) {
+        return rackId == null || readRacks == ReadRacks.NONE ? "" : rackId;
+    }
+
+    /** Returns the racks in which each partition is local, according to the current image. */
+    public Function<PartitionId, Set<String>> racks() {
+        ClusterImage now = image.get();
+        return id -> {
+            Set<String> racks = new TreeSet<>();
+            now.topic(id.topicId())
+                    .filter(topic -> id.partition() < topic.partitions().size())
+                    .map(topic -> topic.partitions().get(id.partition()).replicas())
+                    .ifPresent(replicas -> (readRacks == ReadRacks.REPLICAS ? replicas : replicas.subList(0, 1))
+                            .forEach(node -> Optional.ofNullable(now.brokers().get(node))
+                                    .flatMap(BrokerImage::rack)
+                                    .ifPresent(racks::add)));
+            return racks;
+        };
     }
 
     long version() {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.group.consumer;
 
+import io.tailrace.cluster.group.consumer.RackMatching.Taker;
+import io.tailrace.cluster.group.consumer.TopicPools.Pool;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -9,12 +11,14 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Spreads partitions evenly and moves as few as possible. It ignores racks.
+ * Spreads partitions evenly and moves as few as possible.
  *
  * <p><b>All members subscribe to the same topics.</b> Each member keeps its partitions up to its share. Shares differ
  * by one at most, and members that had more get the greater ones. If several members could give up a partition or take
@@ -24,6 +28,8 @@ import org.apache.kafka.common.Uuid;
  * to the subscriber with the fewest partitions, those of topics with few subscribers first. Then partitions move to
  * members with fewer partitions, as long as that makes the two more even. Each move lessens the sum of squared loads,
  * so this ends.
+ *
+ * <p><b>Racks.</b> Members then exchange partitions of topics with the same subscribers, which keeps the balance.
  */
 final class UniformAssignor implements Assignor {
 
@@ -50,6 +56,37 @@ final class UniformAssignor implements Assignor {
             assignUnlike(members, partitionCounts, assignment);
         }
         return assignment;
+    }
+
+    @Override
+    public void localize(
+            List<Candidate> members,
+            NavigableMap<Uuid, Integer> counts,
+            Function<PartitionId, Set<String>> racks,
+            Map<String, NavigableSet<PartitionId>> assignment) {
+        List<Pool<Candidate>> pools = TopicPools.of(members, Candidate::topics, counts.keySet());
+        for (Pool<Candidate> pool : pools) {
+            NavigableSet<PartitionId> partitions = new TreeSet<>();
+            pool.topics().forEach(topic -> addAll(topic, counts.getOrDefault(topic, 0), partitions));
+            List<Taker<PartitionId>> takers = new ArrayList<>();
+            for (Candidate member : pool.members()) {
+                int had = of(member, assignment).size();
+                List<PartitionId> before = new ArrayList<>();
+                for (Uuid topic : pool.topics()) {
+                    within(topic, of(member, assignment)).clear();
+                    before.addAll(within(topic, member.current()));
+                }
+                // With one pool, it does not matter for the balance which members get the greater shares.
+                int quota = pools.size() == 1
+                        ? partitions.size() / pool.members().size()
+                        : had - of(member, assignment).size();
+                takers.add(new Taker<>(member.rack(), quota, before));
+            }
+            RackMatching.divide(takers, partitions, racks);
+            for (int i = 0; i < takers.size(); i++) {
+                of(pool.members().get(i), assignment).addAll(takers.get(i).items());
+            }
+        }
     }
 
     private static void assignAlike(

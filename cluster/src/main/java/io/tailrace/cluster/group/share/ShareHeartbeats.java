@@ -200,9 +200,10 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
             candidates.add(new ShareAssignor.Candidate(
                     member.memberId(),
                     new TreeSet<>(topics.counts(member.topicNames()).keySet()),
-                    group.target(member.memberId())));
+                    group.target(member.memberId()),
+                    topics.memberRack(member.rackId())));
         }
-        ShareAssignor.assign(candidates, readable).forEach((memberId, target) -> {
+        ShareAssignor.assign(candidates, readable, topics.racks()).forEach((memberId, target) -> {
             if (!target.equals(group.target(memberId))) {
                 turn.persist(ShareRecords.target(group.groupId(), memberId, target));
             }

@@ -15,6 +15,7 @@ import io.tailrace.cluster.group.MemberChecks;
 import io.tailrace.cluster.group.ModernKind;
 import io.tailrace.cluster.group.Refusal;
 import io.tailrace.cluster.group.consumer.PartitionId;
+import io.tailrace.cluster.group.consumer.ReadRacks;
 import io.tailrace.cluster.group.consumer.TopicCounts;
 import io.tailrace.cluster.metadata.ClusterImage;
 import java.util.List;
@@ -64,8 +65,12 @@ public final class ShareKind extends ModernKind<ShareGroup> {
 
     /** @param image the newest cluster image that this node knows */
     public ShareKind(ShareRules rules, GroupTable groups, Supplier<ClusterImage> image) {
+        this(rules, groups, image, ReadRacks.NONE);
+    }
+
+    public ShareKind(ShareRules rules, GroupTable groups, Supplier<ClusterImage> image, ReadRacks racks) {
         super(ShareGroup.class, groups, new MemberChecks("share", "partitions", rules.maxSize()));
-        this.topics = new TopicCounts(image);
+        this.topics = new TopicCounts(image, racks);
         this.heartbeats = new ShareHeartbeats(rules, groups, topics, members);
     }
 
