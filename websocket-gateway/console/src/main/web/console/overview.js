@@ -93,6 +93,7 @@ function nodeParts(topics) {
   const brokers = h('tbody');
   const moves = h('div');
   const racks = h('div', { role: 'status' });
+  const crossing = h('div');
   const disks = h('div', { class: 'disks' });
   const start = h('div');
   const whose = h('p', { class: 'why muted' });
@@ -105,11 +106,13 @@ function nodeParts(topics) {
         h('thead', null, h('tr', null, h('th', null, 'Node'), h('th', { class: 'minor' }, 'Address'), h('th', { class: 'number' }, 'Leads'), h('th', { class: 'number minor' }, 'In sync'), h('th', { class: 'number minor' }, 'Stored'), h('th', { class: 'minor' }, 'Rack'), h('th', null, 'State'))),
         brokers)),
       moves, racks),
+    crossing,
     h('div', { class: 'halves' }, h('section', { class: 'card' }, h('header', null, h('h2', null, 'Disks')), disks), topics),
   ];
 
   function drawTraffic() {
-    const { node, points } = shownTraffic();
+    const { node, points, crossRack } = shownTraffic();
+    refresh(crossing, crossRack && crossRackCard(node, crossRack));
     bytes.draw(points);
     requests.draw(points);
     refresh(whose, answering().length > 1 && `Several nodes answer at this address. The charts show node ${node}.`);
@@ -137,6 +140,17 @@ function nodeParts(topics) {
   }
 
   return { elements, draw, drawTraffic };
+}
+
+/** The bytes that one node has exchanged with other racks, by cause. */
+function crossRackCard(node, causes) {
+  return h('section', { class: 'card' }, h('header', null, h('h2', null, `Between node ${node} and other racks`)),
+    scrolls('Traffic between racks', h('table', null,
+      h('thead', null, h('tr', null, h('th', null, 'Cause'), h('th', { class: 'number' }, 'Now'), h('th', { class: 'number' }, 'Since the start'))),
+      h('tbody', null, causes.map((one) => h('tr', null,
+        h('td', null, one.cause),
+        h('td', { class: 'number' }, `${size(one.bytesPerSecond)}/s`),
+        h('td', { class: 'number' }, size(one.bytes))))))));
 }
 
 /** What is left of the moves between nodes, in a sentence. */

@@ -195,9 +195,12 @@ public final class Broker {
         NodeMetrics metrics = core.metrics;
         Gatekeeper gatekeeper = core.gatekeeper;
         Bus bus = core.bus;
-        Traffic traffic = new Traffic(metrics.listeners()::totals, () -> metrics.logs()
-                .overload()
-                .map(it -> new Traffic.Overload(it.cause().label(), it.reason())));
+        Traffic traffic = new Traffic(
+                metrics.listeners()::totals,
+                () -> metrics.logs()
+                        .overload()
+                        .map(it -> new Traffic.Overload(it.cause().label(), it.reason())),
+                core.racks::totals);
         Metronome.setPeriodic(vertx, Traffic.INTERVAL_MS, traffic::tick);
         MetadataView view = core.metadata();
         int nodeId = config.node().id();
@@ -205,7 +208,14 @@ public final class Broker {
         Scrape scrape = new Scrape(vertx, bus, view, lags, metrics);
         scrape.watchAvailability(core.metadata::setting, core.metadata::controllerSilenceMs);
         GatewayDeployment.Peers peers = new GatewayDeployment.Peers(
-                new ClusterLogs(vertx, nodeId, bus, view, core.calls),
+                new ClusterLogs(
+                        vertx,
+                        nodeId,
+                        bus,
+                        view,
+                        core.calls,
+                        core.racks,
+                        config.fetch().byRack()),
                 new ClusterApis(nodeId, view, core.nodes),
                 core.schemas);
         core.live.onChange(changed ->

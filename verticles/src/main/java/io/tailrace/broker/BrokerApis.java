@@ -73,6 +73,7 @@ import io.tailrace.broker.api.transaction.TxnOffsetCommitApi;
 import io.tailrace.broker.api.transaction.WriteTxnMarkersApi;
 import io.tailrace.broker.audit.AuditLog;
 import io.tailrace.broker.bus.Bus;
+import io.tailrace.broker.bus.RackTraffic;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.controller.ControllerClient;
 import io.tailrace.broker.controller.NodeFeatures;
@@ -114,6 +115,7 @@ final class BrokerApis {
             Gatekeeper gatekeeper,
             Optional<AuditLog> audit,
             NodeMetrics metrics,
+            RackTraffic racks,
             SchemaLookup schemas,
             List<CommandConfigsApi.Resource> resources) {
         Authorizer authorizer =
@@ -123,7 +125,7 @@ final class BrokerApis {
         TransactionCoordinators transactions = new TransactionCoordinators(nodeId, bus, view, nodes);
         ProducerIds producerIds = new ProducerIds(metadata.controller(), view, nodeId);
         List<KafkaApi<?>> apis =
-                new ArrayList<>(data(config, bus, transactions, producerIds, metadata, authorizer, schemas));
+                new ArrayList<>(data(config, bus, transactions, producerIds, metadata, authorizer, schemas, racks));
         apis.addAll(admin(config, metadata, live, gatekeeper.mutations(), authorizer));
         apis.addAll(access(gatekeeper.hasRules(), metadata, authorizer));
         GroupCoordinators groups = new GroupCoordinators(bus, view, nodeId);
@@ -235,19 +237,21 @@ final class BrokerApis {
             ProducerIds producerIds,
             NodeMetadata metadata,
             Authorizer authorizer,
-            SchemaLookup schemas) {
+            SchemaLookup schemas,
+            RackTraffic racks) {
         MetadataView view = metadata.view();
         FetchSessions sessions = new FetchSessions(
                 config.fetch().sessions(), FetchSessions.partitionsThatFit(), new SecureRandom()::nextInt);
         return List.of(
-                new ProduceApi(bus, transactions, view, authorizer, schemas),
+                new ProduceApi(bus, transactions, view, authorizer, schemas, racks),
                 new FetchApi(
                         bus,
                         view,
                         authorizer,
                         sessions,
                         config.fetch().maxBytes(),
-                        config.fetch().byRack() ? OptionalInt.of(config.node().id()) : OptionalInt.empty()),
+                        config.fetch().byRack() ? OptionalInt.of(config.node().id()) : OptionalInt.empty(),
+                        racks),
                 new ListOffsetsApi(bus, view, authorizer),
                 new OffsetForLeaderEpochApi(bus, view, authorizer),
                 new DeleteRecordsApi(bus, view, authorizer),

@@ -6,6 +6,7 @@ import io.tailrace.broker.api.ApiCallVerticle;
 import io.tailrace.broker.api.NodeProperties;
 import io.tailrace.broker.audit.AuditLog;
 import io.tailrace.broker.bus.Bus;
+import io.tailrace.broker.bus.RackTraffic;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.GroupConfig;
 import io.tailrace.broker.config.StorageConfig;
@@ -37,6 +38,7 @@ import io.tailrace.broker.schemas.NodeRegistry;
 import io.tailrace.broker.transaction.TransactionCoordinatorVerticle;
 import io.tailrace.cluster.group.GroupMachine;
 import io.tailrace.cluster.group.consumer.ConsumerKind;
+import io.tailrace.cluster.group.consumer.ReadRacks;
 import io.tailrace.cluster.group.share.ShareKind;
 import io.tailrace.cluster.group.streams.StreamsKind;
 import io.tailrace.cluster.metadata.MetadataRecord;
@@ -76,6 +78,7 @@ public final class NodeCore {
     final Gatekeeper gatekeeper;
     final Bus bus;
     final NodeCalls calls;
+    final RackTraffic racks;
     final NodeApis nodes;
     final NodeRegistry schemas;
     final TieringDeployment tiering;
@@ -116,6 +119,8 @@ public final class NodeCore {
         this.live = new LiveConfig(vertx, config, metadata.view());
         this.bus = new Bus(vertx, config.node().id(), config.node().shards());
         this.calls = new NodeCalls(vertx, metadata.view());
+        this.racks = new RackTraffic(config.node().rack().orElse(""), metadata.view()::image);
+        metrics.watch(racks);
         this.audit = config.security().audits()
                 ? Optional.of(new AuditLog(
                         vertx,
@@ -263,7 +268,8 @@ public final class NodeCore {
                 links.replicaTransport(vertx),
                 config.cluster().replicaLagMaxMs(),
                 config.storage().scrub().rules().maxBytesPerSecond(),
-                config.cluster().moveBytesPerSecond());
+                config.cluster().moveBytesPerSecond(),
+                racks);
         return vertx.deployVerticle(new ReplicaServerVerticle(replicaDeps))
                 .onSuccess(deployed::accept)
                 .compose(serving -> vertx.deployVerticle(new ReplicaFetcherVerticle(replicaDeps)))
@@ -273,6 +279,9 @@ public final class NodeCore {
     private Future<?> startGroups(Consumer<String> deployed) {
         GroupConfig groups = config.groups();
         MetadataView view = metadata.view();
+        ReadRacks leaders = groups.assignsByRack() ? ReadRacks.LEADER : ReadRacks.NONE;
+        // Share groups always read from leaders.
+        ReadRacks consumers = groups.assignsByRack() && config.fetch().byRack() ? ReadRacks.REPLICAS : leaders;
         GroupCoordinatorVerticle.Dependencies groupDeps = new GroupCoordinatorVerticle.Dependencies(
                 bus,
                 view,
@@ -282,9 +291,11 @@ public final class NodeCore {
                         groups.rules(),
                         journal,
                         List.of(
-                                (table, classic) -> new ConsumerKind(groups.consumer(), table, classic, view::image),
+                                (table, classic) ->
+                                        new ConsumerKind(groups.consumer(), table, classic, view::image, consumers),
                                 (table, classic) -> new StreamsKind(groups.streams(), table, view::image),
-                                (table, classic) -> new ShareKind(groups.share().rules(), table, view::image))));
+                                (table, classic) ->
+                                        new ShareKind(groups.share().rules(), table, view::image, leaders))));
         List<Future<?>> started = new ArrayList<>();
         for (int shard = 0; shard < config.node().shards(); shard++) {
             started.add(vertx.deployVerticle(new GroupCoordinatorVerticle(shard, groupDeps))
@@ -374,6 +385,7 @@ public final class NodeCore {
                 gatekeeper,
                 audit,
                 metrics,
+                racks,
                 schemas,
                 List.of(Objects.requireNonNull(mirror), backup, tiering));
         apis = created;

@@ -47,6 +47,11 @@ public record Read(
         return new Read(isolation, deadlineMs, gate, budget, parts, follower, fromAnyReplica, acceptsDelay, true);
     }
 
+    /** Returns a copy of this read that a follower may serve. */
+    public Read anyReplica() {
+        return new Read(isolation, deadlineMs, gate, budget, parts, follower, true, acceptsDelay, isChecked);
+    }
+
     /** Creates a read whose receiver checks the batches. */
     public Read(
             Isolation isolation,

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.gateway;
 
+import io.tailrace.broker.api.fetch.ReadReplicas;
 import io.tailrace.broker.bus.Bus;
+import io.tailrace.broker.bus.RackTraffic;
 import io.tailrace.broker.nodes.NodeCall;
 import io.tailrace.broker.nodes.NodeCalls;
 import io.tailrace.cluster.bus.Append;
@@ -12,6 +14,7 @@ import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.bus.ReleaseRead;
 import io.tailrace.cluster.bus.ShareCall;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
@@ -35,25 +38,36 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.Predicate;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Gives the gateway access to all partitions of the cluster: through this node's shards if it leads them, otherwise through their
  * leader.
+ *
+ * <p>With follower reads, a read that accepts any replica goes to the nearest in-sync one. A follower may lag, so only
+ * its records are trusted: the leader decides if it reports an error, a divergence or the end of the log.
  *
  * <p>A request stops waiting when its node loses the leadership, because that node may never answer. Safe from any thread;
  * futures complete on the caller's context.
  */
 public final class ClusterLogs implements LogShards {
 
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterLogs.class);
+
     /** Beyond what the other node may wait. */
     private static final long TIMEOUT_MS = 10_000;
 
     private static final int NOT_LOCAL = -1;
+    private static final int ANY_EPOCH = -1;
 
     private final VertxInternal vertx;
     private final int nodeId;
@@ -61,11 +75,28 @@ public final class ClusterLogs implements LogShards {
     private final MetadataView metadata;
     private final NodeCalls calls;
     private final Set<Waiting> waiting = ConcurrentHashMap.newKeySet();
+    private final RackTraffic racks;
+    private final boolean followersServe;
 
-    /** A question to a node that led the partition. */
-    private record Waiting(int leader, PartitionKey partition, Promise<NodeCall> answer) {}
+    /** A request in flight, which is abandoned as soon as its receiver no longer qualifies. */
+    private record Waiting(PartitionKey partition, Predicate<PartitionImage> qualifies, Runnable abandon) {}
 
+    /** Creates an instance that reads only from leaders, and counts no traffic. */
     public ClusterLogs(Vertx vertx, int nodeId, Bus bus, MetadataView metadata, NodeCalls calls) {
+        this(vertx, nodeId, bus, metadata, calls, RackTraffic.none(), false);
+    }
+
+    /** @param followersServe true if leaders send each high watermark to their followers at once */
+    public ClusterLogs(
+            Vertx vertx,
+            int nodeId,
+            Bus bus,
+            MetadataView metadata,
+            NodeCalls calls,
+            RackTraffic racks,
+            boolean followersServe) {
+        this.racks = racks;
+        this.followersServe = followersServe;
         this.vertx = (VertxInternal) vertx;
         this.nodeId = nodeId;
         this.bus = bus;
@@ -75,8 +106,87 @@ public final class ClusterLogs implements LogShards {
     }
 
     @Override
+    @SuppressWarnings("unchecked") // the reply of a Read
     public <R> Future<R> ask(PartitionKey partition, LogRequest<R> request) {
-        return ask(partition, request, Optional.empty());
+        return request instanceof Read read && read.fromAnyReplica()
+                ? (Future<R>) readNearby(partition, read)
+                : ask(partition, request, Optional.empty());
+    }
+
+    private Future<Read.Reply> readNearby(PartitionKey partition, Read read) {
+        OptionalInt follower = followersServe ? nearerFollower(partition) : OptionalInt.empty();
+        if (follower.isEmpty()) {
+            return readAtLeader(partition, read, read.deadlineMs());
+        }
+        int node = follower.getAsInt();
+        Predicate<PartitionImage> isInSync = it -> it.isr().contains(node);
+        Future<Read.Reply> near = node == nodeId
+                ? watch(
+                        new Waiting(partition, isInSync, () -> release(partition, read)),
+                        bus.ask(bus.shardOf(partition), read))
+                : read(node, isInSync, partition, read);
+        return near.compose(reply -> {
+            Read.Result result = reply.results().getFirst();
+            if (!result.records().isEmpty()) {
+                return read.deadlineMs() == 0 ? withLeadersEnd(partition, result) : Future.succeededFuture(reply);
+            }
+            // After an empty response the leader does not wait, because the next records should come from nearby.
+            boolean isAtEnd = result.error() == Errors.NONE && result.diverging() == null;
+            return readAtLeader(partition, read, isAtEnd ? 0 : read.deadlineMs());
+        });
+    }
+
+    /** A reader that is catching up must not take the follower's end for the partition's, and miss its own write. */
+    private Future<Read.Reply> withLeadersEnd(PartitionKey partition, Read.Result found) {
+        return offsets(List.of(new ListOffsets.Part(partition, ANY_EPOCH, ListOffsetsRequest.LATEST_TIMESTAMP)))
+                .map(ends -> {
+                    long end =
+                            Math.max(found.lastStableOffset(), ends.getFirst().offset());
+                    return new Read.Reply(List.of(new Read.Result(
+                            found.error(),
+                            found.records(),
+                            Math.max(end, found.highWatermark()),
+                            end,
+                            found.logStartOffset(),
+                            found.aborted(),
+                            null)));
+                });
+    }
+
+    /** Returns an in-sync follower on this node, or else in its rack, unless the leader is as near. */
+    private OptionalInt nearerFollower(PartitionKey key) {
+        ClusterImage image = metadata.image();
+        PartitionImage partition = key.in(image).orElse(null);
+        BrokerImage own = image.brokers().get(nodeId);
+        if (partition == null
+                || own == null
+                || partition.leader() == nodeId
+                || partition.leader() == PartitionImage.NO_LEADER) {
+            return OptionalInt.empty();
+        }
+        return partition.isr().contains(nodeId)
+                ? OptionalInt.of(nodeId)
+                : ReadReplicas.preferred(
+                        image, partition, partition.leader(), own.rack().orElse(""));
+    }
+
+    private Future<Read.Reply> readAtLeader(PartitionKey partition, Read read, long deadlineMs) {
+        Read atLeader = new Read(
+                read.isolation(),
+                deadlineMs,
+                read.gate(),
+                read.budget(),
+                read.parts(),
+                null,
+                false,
+                read.acceptsDelay(),
+                read.isChecked());
+        return ask(partition, atLeader, Optional.empty());
+    }
+
+    private void release(PartitionKey partition, Read read) {
+        bus.ask(bus.shardOf(partition), new ReleaseRead(read.gate()))
+                .onFailure(stopped -> LOG.debug("could not release a read; a stopped shard has ended it", stopped));
     }
 
     /** @param sender the sender's claim to lead a partition. The receiver rejects the request if that leadership has ended, even
@@ -88,7 +198,7 @@ public final class ClusterLogs implements LogShards {
             return bus.ask(bus.shardOf(partition), request);
         }
         return switch (request) {
-            case Read read -> (Future<R>) read(leader, partition, read);
+            case Read read -> (Future<R>) read(leader, leads(leader), partition, read);
             case ListOffsets list -> (Future<R>) locate(leader, partition, list, sender);
             case Append append -> (Future<R>) write(leader, partition, append, sender);
             // An abandoned read on another node ends by itself; there is nothing to release here.
@@ -162,12 +272,18 @@ public final class ClusterLogs implements LogShards {
                         .toList()));
     }
 
-    private Future<Read.Reply> read(int leader, PartitionKey partition, Read read) {
+    private Future<Read.Reply> read(int node, Predicate<PartitionImage> qualifies, PartitionKey partition, Read read) {
         Read.Part part = read.parts().get(0);
         long waitMs = Math.max(0, read.deadlineMs() - SteadyClock.nowMs());
         NodeCall.ReadAt call = new NodeCall.ReadAt(
-                partition, part.fetchOffset(), part.lastFetchedEpoch(), part.maxBytes(), waitMs, read.isChecked());
-        return ask(leader, partition, call, waitMs)
+                partition,
+                part.fetchOffset(),
+                part.lastFetchedEpoch(),
+                part.maxBytes(),
+                waitMs,
+                read.isChecked(),
+                read.fromAnyReplica());
+        return ask(node, qualifies, partition, call, waitMs)
                 .map(answer -> answer instanceof NodeCall.Found it ? result(it) : lost())
                 .otherwise(gone -> lost())
                 .map(result -> new Read.Reply(List.of(result)));
@@ -200,7 +316,7 @@ public final class ClusterLogs implements LogShards {
             int leader, PartitionKey partition, ListOffsets list, Optional<LeaderClaim> sender) {
         NodeCall.Locate call =
                 new NodeCall.Locate(partition, list.parts().get(0).timestamp(), sender);
-        return ask(leader, partition, call, 0)
+        return ask(leader, leads(leader), partition, call, 0)
                 .map(answer -> answer instanceof NodeCall.Located it
                         ? new ListOffsets.Result(it.error(), it.timestamp(), it.offset(), it.leaderEpoch())
                         : ListOffsets.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER))
@@ -214,7 +330,8 @@ public final class ClusterLogs implements LogShards {
         long waitMs = Math.max(0, append.deadlineMs() - SteadyClock.nowMs());
         NodeCall.Write call =
                 new NodeCall.Write(partition, append.parts().get(0).records(), waitMs, sender);
-        return ask(leader, partition, call, waitMs)
+        racks.countNode(RackTraffic.Cause.GATEWAY, leader, call.batch().remaining());
+        return ask(leader, leads(leader), partition, call, waitMs)
                 .map(answer -> answer instanceof NodeCall.Written it
                         ? new Append.Result(
                                 it.error(),
@@ -231,15 +348,32 @@ public final class ClusterLogs implements LogShards {
                 .map(result -> new Append.Reply(List.of(result)));
     }
 
-    private Future<NodeCall> ask(int leader, PartitionKey partition, NodeCall call, long waitMs) {
+    private static Predicate<PartitionImage> leads(int node) {
+        return partition -> partition.leader() == node;
+    }
+
+    private Future<NodeCall> ask(
+            int node, Predicate<PartitionImage> qualifies, PartitionKey partition, NodeCall call, long waitMs) {
         ContextInternal asker = vertx.getOrCreateContext();
-        Waiting asked = new Waiting(leader, partition, asker.promise());
+        Promise<NodeCall> answer = asker.promise();
+        calls.ask(node, call, waitMs + TIMEOUT_MS)
+                .onSuccess(response -> {
+                    if (response instanceof NodeCall.Found found) {
+                        racks.countNode(
+                                RackTraffic.Cause.GATEWAY, node, found.records().remaining());
+                    }
+                    answer.tryComplete(response);
+                })
+                .onFailure(answer::tryFail);
+        return watch(
+                new Waiting(partition, qualifies, () -> answer.tryFail("another node serves the partition now")),
+                answer.future());
+    }
+
+    private <R> Future<R> watch(Waiting asked, Future<R> response) {
         waiting.add(asked);
-        calls.ask(leader, call, waitMs + TIMEOUT_MS)
-                .onSuccess(asked.answer::tryComplete)
-                .onFailure(asked.answer::tryFail);
-        abandonIfMoved(asked, metadata.image()); // the leader may have changed before the request was listed
-        return asked.answer.future().onComplete(done -> waiting.remove(asked));
+        abandonIfMoved(asked, metadata.image()); // the partition may have changed before the request was listed
+        return response.onComplete(done -> waiting.remove(asked));
     }
 
     private void abandon(ClusterImage image) {
@@ -247,8 +381,8 @@ public final class ClusterLogs implements LogShards {
     }
 
     private static void abandonIfMoved(Waiting asked, ClusterImage image) {
-        if (leader(image, asked.partition) != asked.leader) {
-            asked.answer.tryFail("another node leads now");
+        if (asked.partition.in(image).filter(asked.qualifies).isEmpty()) {
+            asked.abandon.run();
         }
     }
 

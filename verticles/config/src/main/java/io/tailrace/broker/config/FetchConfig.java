@@ -32,7 +32,7 @@ public record FetchConfig(int maxBytes, int sessions, boolean byRack) {
             Type.STRING,
             LEADER_SELECTOR,
             "one of " + LEADER_SELECTOR + ", " + RACK_SELECTOR,
-            "Where consumers read: from leaders, or from an in-sync replica in their own rack (client.rack, broker.rack;"
+            "Where consumers and the gateway read: from leaders, or from an in-sync replica in their own rack (client.rack, broker.rack;"
                     + " KIP-392). Use the same value on all nodes. Other classes cannot be loaded.",
             text -> {
                 Key.require(text.isEmpty() || text.equals(LEADER_SELECTOR) || text.equals(RACK_SELECTOR));

@@ -18,6 +18,7 @@ import org.apache.kafka.common.internals.Topic;
  * @param consumer the rules for the consumer protocol (KIP-848)
  * @param streams the rules for streams groups
  * @param share the settings for share groups
+ * @param assignsByRack whether the assignors use the racks of members
  * @param disconnectGraceMs how long a dynamic member stays after its connection closed; 0 for its whole session timeout
  * @param offsetsTopic the settings of {@code __consumer_offsets}; its partition count is fixed at creation
  */
@@ -26,6 +27,7 @@ public record GroupConfig(
         ConsumerRules consumer,
         StreamsRules streams,
         ShareConfig share,
+        boolean assignsByRack,
         int disconnectGraceMs,
         InternalTopic offsetsTopic) {
 
@@ -58,6 +60,11 @@ public record GroupConfig(
             "Time after which a member with a closed connection is removed, even if its session timeout is longer. 0"
                     + " disables this. Set it above the members' heartbeat interval, as only the next heartbeat shows that a client"
                     + " has reconnected. Static members always get their full session timeout.");
+    static final Key<Boolean> RACK_AWARE = Key.flag(
+            "group.rack.aware.assignment.enable",
+            false,
+            "Whether members of consumer groups (group.protocol=consumer) and share groups get partitions that they can"
+                    + " read in their own rack (client.rack). Use the same value on all nodes.");
     static final Key<Integer> OFFSETS_PARTITIONS = Key.integer(
             "offsets.topic.num.partitions",
             50,
@@ -98,6 +105,7 @@ public record GroupConfig(
             MAX_SESSION,
             MAX_SIZE,
             DISCONNECT_GRACE,
+            RACK_AWARE,
             OFFSETS_PARTITIONS,
             OFFSETS_REPLICATION,
             OFFSETS_SEGMENT,
@@ -131,6 +139,7 @@ public record GroupConfig(
                 ConsumerGroupKeys.from(settings),
                 StreamsGroupKeys.from(settings),
                 ShareConfig.from(settings),
+                settings.get(RACK_AWARE),
                 settings.get(DISCONNECT_GRACE),
                 new InternalTopic(
                         Topic.GROUP_METADATA_TOPIC_NAME,

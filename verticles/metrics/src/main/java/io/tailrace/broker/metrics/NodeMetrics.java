@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.metrics;
 
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tailrace.broker.api.telemetry.ClientMetrics;
+import io.tailrace.broker.bus.RackTraffic;
 
 /** All metrics of a node, in one registry. */
 public final class NodeMetrics {
@@ -35,6 +37,16 @@ public final class NodeMetrics {
     /** Returns the metrics that clients push (KIP-714). */
     public ClientMetrics clients() {
         return clients;
+    }
+
+    /** Publishes the bytes between racks. */
+    public void watch(RackTraffic racks) {
+        for (RackTraffic.Cause cause : RackTraffic.Cause.values()) {
+            FunctionCounter.builder("tailrace.cross.rack.bytes", racks, it -> it.bytes(cause))
+                    .description("Bytes that this node exchanged with other racks")
+                    .tag("cause", cause.label())
+                    .register(registry);
+        }
     }
 
     PrometheusMeterRegistry prometheus() {

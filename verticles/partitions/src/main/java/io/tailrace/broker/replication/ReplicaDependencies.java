@@ -2,6 +2,7 @@
 package io.tailrace.broker.replication;
 
 import io.tailrace.broker.bus.Bus;
+import io.tailrace.broker.bus.RackTraffic;
 import io.tailrace.cluster.metadata.MetadataView;
 import org.apache.kafka.common.Uuid;
 
@@ -22,7 +23,8 @@ public record ReplicaDependencies(
         ReplicaTransport transport,
         long replicaLagMaxMs,
         long recopyBytesPerSecond,
-        long moveBytesPerSecond) {
+        long moveBytesPerSecond,
+        RackTraffic racks) {
 
     /** Creates an instance without a rate limit for replicas that a reassignment moves to this node. */
     public ReplicaDependencies(
@@ -33,7 +35,16 @@ public record ReplicaDependencies(
             ReplicaTransport transport,
             long replicaLagMaxMs,
             long recopyBytesPerSecond) {
-        this(nodeId, incarnationId, bus, metadata, transport, replicaLagMaxMs, recopyBytesPerSecond, 0);
+        this(
+                nodeId,
+                incarnationId,
+                bus,
+                metadata,
+                transport,
+                replicaLagMaxMs,
+                recopyBytesPerSecond,
+                0,
+                RackTraffic.none());
     }
 
     /** Returns the broker epoch of this process, or -1 while the metadata does not contain its registration yet. */

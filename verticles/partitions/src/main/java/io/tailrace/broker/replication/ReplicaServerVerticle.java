@@ -3,6 +3,7 @@ package io.tailrace.broker.replication;
 
 import io.tailrace.broker.bus.FetchExchange;
 import io.tailrace.broker.bus.PendingAnswers;
+import io.tailrace.broker.bus.RackTraffic;
 import io.tailrace.cluster.bus.FoundCorrupt;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.PartitionKey;
@@ -234,6 +235,11 @@ public final class ReplicaServerVerticle extends VerticleBase {
             List<Read.Result> results,
             Function<List<ReplicaMessage.Result>, ReplicaMessage.Fetched> fetched) {
         chargeThrottle(followerId, parts, results);
+        long bytes = 0;
+        for (Read.Result result : results) {
+            bytes += result.records().sizeBytes();
+        }
+        deps.racks().countNode(RackTraffic.Cause.REPLICATION, followerId, bytes);
         VerifiedRecords records = new VerifiedRecords(parts, results);
         Future<VerifiedRecords> loaded = records.readsFiles()
                 ? reader.executeBlocking(records::load, false)

@@ -19,15 +19,22 @@ import org.apache.kafka.common.protocol.Errors;
 public sealed interface NodeCall {
 
     /**
-     * Reads committed records of a partition that the node leads.
+     * Reads committed records of a partition that the node leads or follows.
      *
      * @param lastFetchedEpoch see {@link Read.Part}
      * @param maxBytes the first batch may exceed this limit
      * @param waitMs how long to wait if there is no record
      * @param isChecked see {@link Read}; earlier releases ignore it
+     * @param fromAnyReplica see {@link Read}; earlier releases ignore it, and respond with an error unless they lead
      */
     record ReadAt(
-            PartitionKey partition, long offset, int lastFetchedEpoch, int maxBytes, long waitMs, boolean isChecked)
+            PartitionKey partition,
+            long offset,
+            int lastFetchedEpoch,
+            int maxBytes,
+            long waitMs,
+            boolean isChecked,
+            boolean fromAnyReplica)
             implements NodeCall {}
 
     /**

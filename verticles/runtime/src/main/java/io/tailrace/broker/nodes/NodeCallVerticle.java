@@ -138,9 +138,13 @@ public final class NodeCallVerticle extends VerticleBase {
                 SteadyClock.nowMs() + call.waitMs(),
                 gate,
                 new ByteBudget(maxBytes),
-                List.of(part));
+                List.of(part),
+                null,
+                call.fromAnyReplica(),
+                false,
+                call.isChecked());
         waiting.put(gate, call);
-        return bus.ask(bus.shardOf(call.partition()), call.isChecked() ? read.checked() : read)
+        return bus.ask(bus.shardOf(call.partition()), read)
                 .onComplete(done -> waiting.remove(gate))
                 .map(reply -> found(reply.results().get(0)));
     }

@@ -27,7 +27,7 @@ final class NodeCallTest {
     private static final ByteBuffer BYTES = ByteBuffer.wrap(new byte[] {9, 1, 2, -1, 9}, 1, 3);
 
     private static final List<NodeCall> CALLS = List.of(
-            new NodeCall.ReadAt(PARTITION, 1L << 40, -1, 4096, 30_000, true),
+            new NodeCall.ReadAt(PARTITION, 1L << 40, -1, 4096, 30_000, true, true),
             new NodeCall.Found(
                     Errors.NONE,
                     BYTES,

@@ -165,6 +165,13 @@ final class ClusterPages {
                 .put("node", nodeId)
                 .put("intervalMs", Traffic.INTERVAL_MS)
                 .put("points", points);
+        JsonArray crossRack = new JsonArray();
+        traffic.crossRack()
+                .forEach(it -> crossRack.add(JsonObject.of(
+                        "cause", it.cause(), "bytes", it.bytes(), "bytesPerSecond", Math.round(it.bytesPerSecond()))));
+        if (!crossRack.isEmpty()) {
+            json.put("crossRack", crossRack);
+        }
         traffic.overload()
                 .ifPresent(it -> json.put("overload", JsonObject.of("cause", it.cause(), "reason", it.reason())));
         return Future.succeededFuture(json);

@@ -6,8 +6,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** The node's recent traffic, for the console's charts: one point per {@link #INTERVAL_MS}, for half an hour. Thread-safe. */
 public final class Traffic {
@@ -19,6 +21,8 @@ public final class Traffic {
     private final Supplier<Totals> totals;
     private final Supplier<Optional<Overload>> overload;
     private final Deque<Point> points = new ArrayDeque<>();
+    private final Supplier<Map<String, Long>> crossRackTotals;
+    private List<CrossRack> crossRack = List.of();
     private Totals last;
     private long lastMs;
 
@@ -39,7 +43,19 @@ public final class Traffic {
      */
     public record Overload(String cause, String reason) {}
 
+    /** The bytes that the node has exchanged with other racks for one cause: since its start, and in the last interval. */
+    public record CrossRack(String cause, long bytes, double bytesPerSecond) {}
+
     public Traffic(Supplier<Totals> totals, Supplier<Optional<Overload>> overload) {
+        this(totals, overload, Map::of);
+    }
+
+    /** @param crossRackTotals the bytes between racks, by cause */
+    public Traffic(
+            Supplier<Totals> totals,
+            Supplier<Optional<Overload>> overload,
+            Supplier<Map<String, Long>> crossRackTotals) {
+        this.crossRackTotals = crossRackTotals;
         this.totals = totals;
         this.overload = overload;
         this.last = totals.get();
@@ -60,6 +76,11 @@ public final class Traffic {
         if (points.size() > MAX_SAMPLES) {
             points.removeFirst();
         }
+        Map<String, Long> before = crossRack.stream().collect(Collectors.toMap(CrossRack::cause, CrossRack::bytes));
+        crossRack = crossRackTotals.get().entrySet().stream()
+                .map(it -> new CrossRack(
+                        it.getKey(), it.getValue(), (it.getValue() - before.getOrDefault(it.getKey(), 0L)) / seconds))
+                .toList();
         last = now;
         lastMs = nowMs;
     }
@@ -67,6 +88,11 @@ public final class Traffic {
     /** Returns why the node is slowing producers down, or empty if it is not overloaded. */
     public Optional<Overload> overload() {
         return overload.get();
+    }
+
+    /** Returns the traffic with other racks. It is empty if the node has no rack. */
+    public synchronized List<CrossRack> crossRack() {
+        return crossRack;
     }
 
     /** Returns the recorded traffic points, oldest first. */

@@ -234,10 +234,19 @@ public final class LogReads {
 
     private Future<Read.Result> ask(
             PartitionKey partition, Position position, ReadGate gate, long deadlineMs, int maxBytes) {
-        return ask(logs, partition, position, gate, deadlineMs, maxBytes);
+        return askNearby(logs, partition, position, gate, deadlineMs, maxBytes);
     }
 
-    /** Reads the log once. The caller must release the result's records. */
+    /** Like {@link #ask}, but with follower reads the nearest in-sync replica supplies the records. */
+    static Future<Read.Result> askNearby(
+            LogShards logs, PartitionKey partition, Position position, ReadGate gate, long deadlineMs, int maxBytes) {
+        return logs.ask(
+                        partition,
+                        read(partition, position, gate, deadlineMs, maxBytes).anyReplica())
+                .map(reply -> reply.results().get(0));
+    }
+
+    /** Reads the leader's log once. The caller must release the result's records. */
     static Future<Read.Result> ask(
             LogShards logs, PartitionKey partition, Position position, ReadGate gate, long deadlineMs, int maxBytes) {
         return logs.ask(partition, read(partition, position, gate, deadlineMs, maxBytes))
@@ -257,13 +266,17 @@ public final class LogReads {
         return new Read(Isolation.READ_COMMITTED, deadlineMs, gate, new ByteBudget(maxBytes), List.of(part));
     }
 
-    /** If a read has failed at a damaged batch, has the leader check that batch, so that an intact replica takes over. */
+    /** If a read has failed at a damaged batch, has the replicas that may have served it check that batch, so that an intact one takes over. */
     static void reportDamage(LogShards logs, PartitionKey partition, Position position, Throwable failure) {
         if (failure instanceof CorruptRecordException) {
-            askChecked(logs, partition, position, SHARED_BYTES)
-                    .onComplete(
-                            result -> result.records().release(),
-                            lost -> LOG.warn("{}: could not report damage", partition.topicPartition(), lost));
+            for (boolean isNearby : List.of(false, true)) {
+                Read read = read(partition, position, new ReadGate(1), 0, SHARED_BYTES)
+                        .checked();
+                logs.ask(partition, isNearby ? read.anyReplica() : read)
+                        .onComplete(
+                                reply -> reply.results().get(0).records().release(),
+                                lost -> LOG.warn("{}: could not report damage", partition.topicPartition(), lost));
+            }
         }
     }
 

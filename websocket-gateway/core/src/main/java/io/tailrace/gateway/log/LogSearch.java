@@ -404,8 +404,11 @@ public final class LogSearch {
                 }
                 reads++;
                 int maxBytes = hits == null ? bytesTo(piece.until()) : bytesFor(hits);
-                return LogReads.ask(logs, partition, at, new ReadGate(1), 0, maxBytes)
-                        .compose(result -> take(result, held))
+                // The key index describes the leader's log, which a follower may have compacted differently.
+                Future<Read.Result> read = scan.filter().restrictsKey()
+                        ? LogReads.ask(logs, partition, at, new ReadGate(1), 0, maxBytes)
+                        : LogReads.askNearby(logs, partition, at, new ReadGate(1), 0, maxBytes);
+                return read.compose(result -> take(result, held))
                         .otherwise(failure -> {
                             LogReads.reportDamage(logs, partition, at, failure);
                             lost = true;

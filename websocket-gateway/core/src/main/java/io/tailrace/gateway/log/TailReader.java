@@ -210,7 +210,7 @@ final class TailReader {
         }
         gate = new ReadGate(1);
         reading = true;
-        LogReads.ask(home.logs(), partition, at, gate, SteadyClock.nowMs() + WAIT_MS, READ_BYTES)
+        LogReads.askNearby(home.logs(), partition, at, gate, SteadyClock.nowMs() + WAIT_MS, READ_BYTES)
                 .onSuccess(this::found)
                 .onFailure(this::failed);
     }

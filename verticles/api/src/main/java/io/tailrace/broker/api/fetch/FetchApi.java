@@ -4,6 +4,7 @@ package io.tailrace.broker.api.fetch;
 import io.tailrace.broker.api.CurrentLeaders;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.FetchExchange;
+import io.tailrace.broker.bus.RackTraffic;
 import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
@@ -12,6 +13,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -47,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>From version 11 (KIP-392), if the operator enabled it, a consumer that names its rack is redirected to an in-sync
  * replica there, at once and without records. A follower serves the records that it knows to be committed. A request
- * for records that a node does not have yet waits.
+ * for records that a node does not have yet waits. A follower that has left the ISR sends its consumers back.
  *
  * @param maxBytes the maximum size of one response ({@code fetch.max.bytes})
  * @param sendingNode this node's id if it redirects consumers to replicas in their rack, otherwise empty
@@ -58,7 +60,8 @@ public record FetchApi(
         Authorizer authorizer,
         FetchSessions sessions,
         int maxBytes,
-        OptionalInt sendingNode)
+        OptionalInt sendingNode,
+        RackTraffic racks)
         implements KafkaApi<FetchRequestData> {
 
     private static final int FIRST_WITH_CURRENT_LEADER = 12;
@@ -110,7 +113,27 @@ public record FetchApi(
         int minBytes = redirects.any() ? 0 : request.minBytes();
         Future<Read.Result[]> results = exchange.run(Math.min(minBytes, Math.min(request.maxBytes(), maxBytes)));
         context.longPoll().onEnd(exchange::endWaiting);
-        return results.map(found -> fill(context, response, plan, image, redirects.apply(found), redirects));
+        return results.map(found -> {
+            Read.Result[] sent = redirects.apply(found);
+            countCrossRack(request.rackId(), sent);
+            return fill(context, response, plan, image, sent, redirects);
+        });
+    }
+
+    private void countCrossRack(String rack, Read.Result[] sent) {
+        if (racks.isOther(rack)) {
+            for (Read.Result result : sent) {
+                racks.countRack(
+                        RackTraffic.Cause.CONSUMER, rack, result.records().sizeBytes());
+            }
+        }
+    }
+
+    /** Returns true if this node follows the partition and has fallen behind, so that its consumers should leave. */
+    private boolean isOutOfSync(PartitionImage partition) {
+        return sendingNode.isPresent()
+                && partition.replicas().contains(sendingNode.getAsInt())
+                && !partition.isr().contains(sendingNode.getAsInt());
     }
 
     private void ask(
@@ -136,6 +159,8 @@ public record FetchApi(
             } else if (target.partition() < 0
                     || target.partition() >= topic.partitions().size()) {
                 exchange.refuse(i, Errors.UNKNOWN_TOPIC_OR_PARTITION);
+            } else if (isOutOfSync(topic.partitions().get(target.partition()))) {
+                exchange.refuse(i, Errors.NOT_LEADER_OR_FOLLOWER);
             } else {
                 exchange.ask(i, positions.get(i).part(PartitionKey.of(topic, target.partition())));
             }

@@ -4,6 +4,7 @@ package io.tailrace.broker.api.produce;
 import io.tailrace.broker.api.Answer;
 import io.tailrace.broker.api.CurrentLeaders;
 import io.tailrace.broker.bus.Bus;
+import io.tailrace.broker.bus.RackTraffic;
 import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
@@ -15,6 +16,7 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.log.TopicSettings;
+import io.tailrace.protocol.ClientRack;
 import io.tailrace.schemas.registry.SchemaLookup;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
@@ -77,6 +79,7 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
     private final MetadataView metadata;
     private final Authorizer authorizer;
     private final SchemaValidation validation;
+    private final RackTraffic racks;
 
     /** Keeps a producer's batches in order, although checking and verifying them takes varying time. */
     private final RequestSequencer sequencer = new RequestSequencer();
@@ -90,7 +93,9 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
             TransactionCoordinators transactions,
             MetadataView metadata,
             Authorizer authorizer,
-            SchemaLookup schemas) {
+            SchemaLookup schemas,
+            RackTraffic racks) {
+        this.racks = racks;
         this.validation = new SchemaValidation(schemas);
         this.bus = bus;
         this.transactions = transactions;
@@ -105,6 +110,7 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
 
     @Override
     public Future<? extends ApiMessage> handle(RequestContext context, ProduceRequestData request) {
+        countCrossRack(request);
         ProduceSplit split = new ProduceSplit(bus, context.apiVersion() >= FIRST_WITH_TOPIC_IDS, refused);
         ProduceResponseData response = split(context, request, split);
         boolean silent = request.acks() == 0;
@@ -126,6 +132,17 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
             }
             return Future.succeededFuture(response);
         });
+    }
+
+    private void countCrossRack(ProduceRequestData request) {
+        String rack = ClientRack.of(request);
+        if (racks.isOther(rack)) {
+            long bytes = request.topicData().stream()
+                    .flatMap(topic -> topic.partitionData().stream())
+                    .mapToLong(it -> it.records() == null ? 0 : it.records().sizeInBytes())
+                    .sum();
+            racks.countRack(RackTraffic.Cause.PRODUCER, rack, bytes);
+        }
     }
 
     @Override
