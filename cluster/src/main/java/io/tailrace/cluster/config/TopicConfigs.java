@@ -119,9 +119,8 @@ public final class TopicConfigs {
         return Map.entry(name, List.of(synonyms));
     }
 
-    private static ConfigSchema schema() {
-        return ConfigSchema.builder(SchemaSettings.addTo(TopicSettings.definition()))
-                .define(
+    private static ConfigSchema.Builder addReplicaKeys(ConfigSchema.Builder keys) {
+        return keys.define(
                         LEADER_THROTTLED_REPLICAS_CONFIG,
                         LIST,
                         List.of(),
@@ -135,6 +134,16 @@ public final class TopicConfigs {
                         ThrottledReplicas.VALIDATOR,
                         "Replicas whose replication is throttled on the follower's side, as partition:node pairs; * is"
                                 + " all of them.")
+                .defineInternal(
+                        LeaderRacks.KEY,
+                        LIST,
+                        List.of(),
+                        null,
+                        "The racks in which the topic's leaders should be, in order of preference.");
+    }
+
+    private static ConfigSchema schema() {
+        return addReplicaKeys(ConfigSchema.builder(SchemaSettings.addTo(TopicSettings.definition())))
                 .define(
                         ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG,
                         BOOLEAN,
@@ -177,12 +186,6 @@ public final class TopicConfigs {
                         false,
                         null,
                         "Has no effect: all in-sync replicas sync a batch before it is committed.")
-                .defineInternal(
-                        LeaderRacks.KEY,
-                        LIST,
-                        List.of(),
-                        null,
-                        "The racks in which the topic's leaders should be, in order of preference.")
                 .defineInternal(
                         WantedReplicas.KEY,
                         STRING,
