@@ -87,6 +87,11 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         return leaderEpoch;
     }
 
+    /** Returns the log start offset in the last response of a leader, or -1. */
+    public long leaderLogStart() {
+        return leaderLogStart;
+    }
+
     public boolean isFollowing() {
         return state != State.IDLE;
     }
