@@ -175,6 +175,10 @@ final class Decisions {
             case ControllerRequest.RaiseEpochs it -> EpochJumps.decide(it, draft);
             case ControllerRequest.ClaimRemoteStore it -> RemoteChanges.claim(it, draft);
             case ControllerRequest.ChangeRemoteLog it -> RemoteChanges.decide(it, draft);
+            case ControllerRequest.AttachTopic it -> {
+                replicas.placing(draft.image());
+                yield new TopicAttachment(creation, features).decide(it, new TopicIds(seed), draft);
+            }
             case ControllerRequest.ChangeMirror it -> {
                 replicas.placing(draft.image());
                 yield MirrorChanges.decide(it.change(), creation, new TopicIds(seed), draft);
@@ -307,6 +311,7 @@ final class Decisions {
             case ControllerRequest.RaiseEpochs it -> false;
             case ControllerRequest.ClaimRemoteStore it -> false;
             case ControllerRequest.ChangeRemoteLog it -> false;
+            case ControllerRequest.AttachTopic it -> false;
             case ControllerRequest.ChangeMirror it -> false;
         };
     }

@@ -130,7 +130,7 @@ final class FeatureChanges {
         return checkNodes(new FeatureUpdate(feature, (short) 1, Downgrade.NOT_ALLOWED), image);
     }
 
-    private Outcome checkNodes(FeatureUpdate update, ClusterImage image) {
+    Outcome checkNodes(FeatureUpdate update, ClusterImage image) {
         if (update.level() <= BASELINE_LEVELS.getOrDefault(update.feature(), (short) 0)) {
             return Outcome.ok();
         }

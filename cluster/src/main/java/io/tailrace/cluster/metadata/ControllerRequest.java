@@ -324,6 +324,16 @@ public sealed interface ControllerRequest {
     record ChangeRemoteLog(Uuid topicId, int partition, int leaderEpoch, RemoteChange change)
             implements ControllerRequest {}
 
+    /**
+     * Creates a topic whose records are in another cluster's folder of the remote store. A repeated request only adds
+     * the partitions that are still missing. Answered by {@link ControllerReply.Done}.
+     *
+     * @param partitions one for each partition of the topic; the last origin of each log is the attached topic
+     * @param producerId as in {@link RaiseEpochs}
+     */
+    record AttachTopic(NewTopic topic, List<StoredTopic.Partition> partitions, long producerId)
+            implements ControllerRequest {}
+
     /** Creates ACLs; those that already exist are ignored. Answered by {@link ControllerReply.Done}. */
     record CreateAcls(List<Acl> acls) implements ControllerRequest {
         public CreateAcls {

@@ -17,10 +17,13 @@ public record RemoteImage(Optional<Uuid> storeId, Map<Uuid, Map<Integer, RemoteL
     public static final RemoteImage EMPTY = new RemoteImage(Optional.empty(), Map.of());
 
     /**
-     * Nodes report level 1 of this feature if they have a remote store. It only signals that support; no cluster-wide
+     * Nodes report level 1 or more of this feature if they have a remote store. It only signals that support; no cluster-wide
      * level is ever set for it.
      */
     public static final String FEATURE = "remote.storage.version";
+
+    /** The level of {@link #FEATURE} from which a node can read logs that have {@linkplain RemoteLog.Origin origins}. */
+    public static final short ATTACHED_LOGS = 2;
 
     public @Nullable RemoteLog log(Uuid topicId, int partition) {
         return logs.getOrDefault(topicId, Map.of()).get(partition);

@@ -3,6 +3,7 @@ package io.tailrace.cluster.metadata;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.apache.kafka.common.Uuid;
 
 /**
  * The metadata of the part of a partition that tiered storage has uploaded to the remote store (docs/decisions/0058).
@@ -17,12 +18,41 @@ import java.util.List;
  * @param endOffset the offset at which the next object begins. A replica may delete local records below it
  * @param lastEpoch the leader epoch of the batch before {@code endOffset}, or -1 if it is unknown
  * @param spans adjacent and in offset order; empty if start and end are equal
+ * @param origins the logs of other clusters that this log continues, in offset order; empty unless it was attached
  */
-public record RemoteLog(long generation, long startOffset, long endOffset, int lastEpoch, List<RemoteSpan> spans) {
+public record RemoteLog(
+        long generation,
+        long startOffset,
+        long endOffset,
+        int lastEpoch,
+        List<RemoteSpan> spans,
+        List<Origin> origins) {
     private static final int SIBLINGS = RemoteSpan.FAN_OUT - 1;
+
+    /**
+     * The same partition's log in another cluster's folder. This cluster reads it, and never deletes from it.
+     *
+     * @param endOffset the objects that end at or below this offset are there, unless an earlier origin has them
+     */
+    public record Origin(Uuid storeId, Uuid topicId, long generation, long endOffset) {}
 
     public RemoteLog {
         spans = List.copyOf(spans);
+        origins = List.copyOf(origins);
+    }
+
+    public RemoteLog(long generation, long startOffset, long endOffset, int lastEpoch, List<RemoteSpan> spans) {
+        this(generation, startOffset, endOffset, lastEpoch, spans, List.of());
+    }
+
+    /** Returns the origins that have records which are not deleted yet. */
+    public List<Origin> neededOrigins() {
+        return origins.stream().filter(it -> it.endOffset > startOffset).toList();
+    }
+
+    /** Returns true if this log was attached from the topic with this id. */
+    public boolean isAttachedFrom(Uuid topicId) {
+        return !origins.isEmpty() && origins.getLast().topicId.equals(topicId);
     }
 
     public static RemoteLog empty(long generation, long offset) {
@@ -66,7 +96,7 @@ public record RemoteLog(long generation, long startOffset, long endOffset, int l
         int level = members.size() / SIBLINGS;
         members.add(object);
         next.add(RemoteSpan.of(level, members));
-        return new RemoteLog(generation, startOffset, object.endOffset(), epochOfLastBatch, next);
+        return new RemoteLog(generation, startOffset, object.endOffset(), epochOfLastBatch, next, origins);
     }
 
     /**
@@ -75,12 +105,12 @@ public record RemoteLog(long generation, long startOffset, long endOffset, int l
      */
     public RemoteLog trim(long offset) {
         if (offset > endOffset) {
-            return empty(generation, offset);
+            return new RemoteLog(generation, offset, offset, -1, List.of(), origins);
         }
         long start = Math.max(startOffset, offset);
         List<RemoteSpan> kept =
                 spans.stream().filter(span -> span.endOffset() > start).toList();
-        return new RemoteLog(generation, start, endOffset, lastEpoch, kept);
+        return new RemoteLog(generation, start, endOffset, lastEpoch, kept, origins);
     }
 
     /**
@@ -90,6 +120,6 @@ public record RemoteLog(long generation, long startOffset, long endOffset, int l
     public RemoteLog split(List<RemoteSpan> members) {
         List<RemoteSpan> next = new ArrayList<>(members);
         next.addAll(spans.subList(1, spans.size()));
-        return new RemoteLog(generation, startOffset, endOffset, lastEpoch, next).trim(startOffset);
+        return new RemoteLog(generation, startOffset, endOffset, lastEpoch, next, origins).trim(startOffset);
     }
 }

@@ -63,6 +63,7 @@ import org.apache.kafka.common.resource.ResourceType;
  *   50  QuotaChanged           user: is there u8, text if so, client id: the same, key text, value: is there u8, bits of a double if so
  *   60  RemoteStoreClaimed     store id uuid
  *   61  RemoteLogChanged       topic id uuid, index varint, remote log
+ *   62  RemoteLogChanged       as 61, then count, { store id uuid, topic id uuid, generation uvarint, end offset uvarint }*    its origins
  *
  * configs   := count, { key text, value text }*                 sorted by key
  * acl       := resource type u8, pattern type u8, name text, principal text, host text, operation u8, permission u8    Kafka's codes
@@ -251,12 +252,7 @@ public final class MetadataRecordCodec {
                 out.uuid(it.storeId());
                 yield 60;
             }
-            case RemoteLogChanged it -> {
-                out.uuid(it.topicId());
-                out.varint(it.partition());
-                RemoteLogCodec.write(it.log(), out);
-                yield 61;
-            }
+            case RemoteLogChanged it -> RemoteLogCodec.write(it, out);
         };
     }
 
@@ -291,6 +287,7 @@ public final class MetadataRecordCodec {
                         in.u8() != 0 ? Optional.of(Double.longBitsToDouble(in.i64())) : Optional.empty());
             case 60 -> new RemoteStoreClaimed(in.uuid());
             case 61 -> new RemoteLogChanged(in.uuid(), in.varint32(), RemoteLogCodec.read(in));
+            case 62 -> new RemoteLogChanged(in.uuid(), in.varint32(), RemoteLogCodec.readWithOrigins(in));
             default ->
                 throw new MetadataFormatException("metadata record of unknown type " + type
                         + "; it may have been written by a newer version of this program");

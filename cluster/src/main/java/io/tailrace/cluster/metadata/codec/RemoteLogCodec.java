@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.metadata.codec;
 
+import io.tailrace.cluster.metadata.MetadataRecord;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.RemoteSpan;
 import java.util.ArrayList;
@@ -24,7 +25,19 @@ public final class RemoteLogCodec {
         return readSpans(new ByteReader(bytes, from, bytes.length));
     }
 
-    static void write(RemoteLog log, ByteWriter out) {
+    /** Writes a record, and returns its type. A log without origins keeps the type that earlier releases can read. */
+    static int write(MetadataRecord.RemoteLogChanged record, ByteWriter out) {
+        out.uuid(record.topicId());
+        out.varint(record.partition());
+        if (record.log().origins().isEmpty()) {
+            write(record.log(), out);
+            return 61;
+        }
+        writeWithOrigins(record.log(), out);
+        return 62;
+    }
+
+    private static void write(RemoteLog log, ByteWriter out) {
         out.uvarint(log.generation());
         out.uvarint(log.startOffset());
         out.uvarint(log.endOffset());
@@ -34,6 +47,27 @@ public final class RemoteLogCodec {
 
     static RemoteLog read(ByteReader in) {
         return new RemoteLog(in.uvarint(), in.uvarint(), in.uvarint(), in.varint32(), readSpans(in));
+    }
+
+    static void writeWithOrigins(RemoteLog log, ByteWriter out) {
+        write(log, out);
+        out.uvarint(log.origins().size());
+        for (RemoteLog.Origin origin : log.origins()) {
+            out.uuid(origin.storeId());
+            out.uuid(origin.topicId());
+            out.uvarint(origin.generation());
+            out.uvarint(origin.endOffset());
+        }
+    }
+
+    static RemoteLog readWithOrigins(ByteReader in) {
+        RemoteLog log = read(in);
+        List<RemoteLog.Origin> origins = new ArrayList<>();
+        for (int left = in.count(); left > 0; left--) {
+            origins.add(new RemoteLog.Origin(in.uuid(), in.uuid(), in.uvarint(), in.uvarint()));
+        }
+        return new RemoteLog(
+                log.generation(), log.startOffset(), log.endOffset(), log.lastEpoch(), log.spans(), origins);
     }
 
     private static void writeSpans(List<RemoteSpan> spans, ByteWriter out) {

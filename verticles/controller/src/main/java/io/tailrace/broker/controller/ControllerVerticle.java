@@ -260,7 +260,9 @@ public final class ControllerVerticle extends VerticleBase {
      * is too expensive for every heartbeat.
      */
     private TopicIds.Seed seed(ControllerRequest request) {
-        return request instanceof CreateTopics || request instanceof ChangeMirror
+        return request instanceof CreateTopics
+                        || request instanceof ChangeMirror
+                        || request instanceof ControllerRequest.AttachTopic
                 ? new TopicIds.Seed(random.nextLong(), random.nextLong())
                 : TopicIds.Seed.NONE;
     }

@@ -53,7 +53,7 @@ public final class NodeFeatures {
     public static Map<String, FeatureLevels> levels(boolean stores, boolean hasRemoteStore) {
         Map<String, FeatureLevels> all = new HashMap<>(LEVELS);
         if (hasRemoteStore) {
-            all.put(RemoteImage.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
+            all.put(RemoteImage.FEATURE, new FeatureLevels((short) 0, RemoteImage.ATTACHED_LOGS, (short) 0));
         }
         all.put(ImportState.FEATURE, new FeatureLevels((short) 0, ImportState.SEALED_LOGINS, (short) 0));
         all.put(ImportState.MARKS_FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
