@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
+import io.tailrace.cluster.replication.CrashElection;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.PartitionImage;
@@ -14,7 +15,7 @@ import java.util.List;
 final class CorruptLogHold {
 
     /** Longer than a comparison and the handover after it. */
-    private static final long HOLD_MS = LogComparisons.MAX_WAIT_MS + 10_000;
+    private static final long HOLD_MS = CrashElection.MAX_WAIT_MS + 10_000;
 
     /** One run of a node. */
     private record Run(int node, long brokerEpoch) {

@@ -1,0 +1,294 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.replication;
+
+import io.tailrace.cluster.machine.Machine;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides who leads a partition after a crash. It keeps a replica that has lost records from leading, if another replica
+ * still has them.
+ *
+ * <p>After all replicas have crashed, the controller elects the last one that returns, and knows nothing about its log.
+ * Recovery may have cut that log at a damaged batch, which looks like a torn write, or the disk may be new. The
+ * followers would then truncate acknowledged records.
+ *
+ * <p>So a node that is elected as the only in-sync replica, and has not been in sync since it started, first compares
+ * its log with those of the other replicas, in rounds. If another replica has all of its records and more, the node adds
+ * that replica to the ISR and then leaves the ISR itself. This is safe even if nothing was lost, because the successor has
+ * every record of this node. A log that has diverged is never preferred, because its records may be uncommitted even if
+ * their epoch is higher.
+ *
+ * <p>A node whose log is too damaged to load hands over in the same way, but only after enough other replicas have
+ * responded. If none qualifies, the partition has no leader, and the comparison is repeated at the next election.
+ *
+ * <p>The election ends with {@link Effect.Lead} or {@link Effect.GiveUp}, or when the controller elects another node.
+ */
+public final class CrashElection implements Machine<CrashElection.Event, CrashElection.Effect> {
+
+    /**
+     * The maximum time that a newly elected leader waits for the other active replicas to compare their logs with its
+     * own. After that it leads anyway, because nodes of earlier releases never respond.
+     */
+    public static final long MAX_WAIT_MS = 20_000;
+
+    /**
+     * How long a new leader also asks fenced replicas. A node is fenced from its registration until it has started, so
+     * after a power cut the only complete replica may become active a moment later.
+     */
+    static final long MAX_FENCED_WAIT_MS = 5_000;
+
+    /**
+     * How long a new leader keeps asking a node that serves no comparisons. That node may have just started; after this
+     * time it is assumed to be down.
+     */
+    static final long MAX_UNSERVED_MS = 500;
+
+    private static final Comparator<Map.Entry<Integer, Comparison>> BY_LENGTH = Map.Entry.comparingByValue(
+            Comparator.comparingInt(Comparison::lastEpoch).thenComparingLong(Comparison::endOffset));
+
+    /** The condition of the elected node's own log. */
+    public enum OwnLog {
+        /** The log was found on the disk. */
+        FOUND,
+        /** The log was created since the node started, so an earlier one may be lost. */
+        NEW,
+        /** The log is too damaged to load. */
+        CORRUPT
+    }
+
+    /**
+     * How the log of another replica compares with the elected node's.
+     *
+     * @param isLonger true if it has all records of the elected node, and more
+     * @param lastEpoch the epoch of its last synced record
+     * @param endOffset its durable end offset, or -1 if it has no readable log
+     */
+    public record Comparison(Errors error, boolean isLonger, int lastEpoch, long endOffset) {
+        static final Comparison NOT_LONGER = new Comparison(Errors.NONE, false, -1, -1);
+        static final Comparison SILENT = new Comparison(Errors.REQUEST_TIMED_OUT, false, -1, -1);
+    }
+
+    /** A request to add {@code successor} to the ISR, with the epochs of {@code replicas}. */
+    public record Proposal(int successor, ReplicaSet replicas) {}
+
+    /** What the host reports. */
+    public sealed interface Event {
+        /** The metadata has changed, and this node is still the elected leader. */
+        record ReplicasChanged(ReplicaSet replicas) implements Event {}
+
+        /** A round of comparisons begins. Send it only while {@link CrashElection#needsComparison} is true. */
+        record RoundStarted(OwnLog log) implements Event {}
+
+        /** A node has responded. */
+        record Compared(int node, Comparison comparison) implements Event {}
+
+        /**
+         * The request to a node has failed.
+         *
+         * @param isUnserved true if nothing listened at the node's address
+         */
+        record Unanswered(int node, boolean isUnserved) implements Event {}
+
+        /** Each request of the round has been answered or has failed. */
+        record RoundEnded(OwnLog log) implements Event {}
+
+        /** The controller has rejected the {@link Proposal}, because the successor is not eligible. */
+        record ProposalRejected() implements Event {}
+    }
+
+    /** What the host must do. */
+    public sealed interface Effect {
+        /** Ask this node to compare its log. */
+        record Ask(int node) implements Effect {}
+
+        /** Warn that the decision is made without some replicas, which are fenced or silent. */
+        record StopWaiting(Map<Integer, Comparison> comparisons) implements Effect {}
+
+        /** Lead the partition. */
+        record Lead() implements Effect {}
+
+        /**
+         * Send {@link CrashElection#proposal} to the controller in each round, as long as there is one.
+         *
+         * @param endOffset the end of the successor's log
+         * @param mayLoseRecords true if this node's corrupt log may have acknowledged records that the successor lacks
+         */
+        record HandOver(int successor, long endOffset, boolean mayLoseRecords) implements Effect {}
+
+        /** Report this node's corrupt replica, although no other is known to be complete. */
+        record GiveUp(Map<Integer, Comparison> comparisons) implements Effect {}
+    }
+
+    private final int nodeId;
+    private final long startMs;
+    private ReplicaSet replicas;
+    private OwnLog log;
+
+    /** The results of the current round, by node id. */
+    private final Map<Integer, Comparison> comparisons = new TreeMap<>();
+
+    /** The replica set at the start of the current round. The round counts only if it is still the same at its end. */
+    private @Nullable ReplicaSet compared;
+
+    /** While there is a proposal, the controller may still accept it, so this node must not start to lead. */
+    private @Nullable Proposal proposal;
+
+    private CrashElection(int nodeId, ReplicaSet replicas, OwnLog log, long nowMs) {
+        this.nodeId = nodeId;
+        this.replicas = replicas;
+        this.log = log;
+        this.startMs = nowMs;
+    }
+
+    /**
+     * Starts an election for a node that the controller has just made the leader. Returns null if it may lead at once.
+     *
+     * @param wasInSync true if the node has been in the ISR with another leader, or has led, since it started
+     */
+    public static @Nullable CrashElection startIfNeeded(
+            int nodeId, ReplicaSet replicas, OwnLog log, boolean wasInSync, long nowMs) {
+        if ((wasInSync && log != OwnLog.CORRUPT) || replicas.inSyncReplicas().size() > 1) {
+            return null;
+        }
+        CrashElection election = new CrashElection(nodeId, replicas, log, nowMs);
+        return election.requests(nowMs).isEmpty() ? null : election;
+    }
+
+    public ReplicaSet replicas() {
+        return replicas;
+    }
+
+    /** Returns true if no successor has been chosen yet. */
+    public boolean needsComparison() {
+        return proposal == null && replicas.inSyncReplicas().size() == 1;
+    }
+
+    /** Returns the ISR change that the controller has neither committed nor rejected yet, or null. */
+    public @Nullable Proposal proposal() {
+        return proposal;
+    }
+
+    /** Returns true if the successor has joined the ISR. The controller elects it when this node has left. */
+    public boolean mustLeaveIsr() {
+        return replicas.inSyncReplicas().size() > 1;
+    }
+
+    @Override
+    public List<Effect> step(Event event, long nowMs) {
+        switch (event) {
+            case Event.RoundStarted started -> {
+                log = started.log();
+                compared = replicas;
+                List<Effect> requests = requests(nowMs);
+                comparisons.clear();
+                return requests;
+            }
+            case Event.RoundEnded ended -> {
+                log = ended.log();
+                if (replicas.equals(compared)) {
+                    return log == OwnLog.CORRUPT ? replaceCorrupt(nowMs) : decide(nowMs);
+                }
+            }
+            case Event.Compared it -> comparisons.put(it.node(), it.comparison());
+            case Event.Unanswered it -> {
+                boolean isDown = it.isUnserved() && !hasLostLog() && nowMs - startMs >= MAX_UNSERVED_MS;
+                comparisons.put(it.node(), isDown ? Comparison.NOT_LONGER : Comparison.SILENT);
+            }
+            case Event.ReplicasChanged changed -> {
+                if (changed.replicas().partitionEpoch() != replicas.partitionEpoch()) {
+                    proposal = null;
+                }
+                replicas = changed.replicas();
+            }
+            case Event.ProposalRejected rejected -> proposal = null;
+        }
+        return List.of();
+    }
+
+    private List<Effect> requests(long nowMs) {
+        return replicas.replicas().stream()
+                .filter(node -> node != nodeId && isToBeAsked(node, nowMs))
+                .<Effect>map(Effect.Ask::new)
+                .toList();
+    }
+
+    /** In epoch 0 no leader has crashed yet, so a new partition does not wait for nodes that are down. */
+    private boolean isToBeAsked(int node, long nowMs) {
+        return isActive(node)
+                || hasLostLog()
+                || (replicas.leaderEpoch() > 0 && nowMs - startMs < MAX_FENCED_WAIT_MS)
+                || comparisons.getOrDefault(node, Comparison.NOT_LONGER).isLonger();
+    }
+
+    private boolean isActive(int node) {
+        return replicas.brokerEpochs().containsKey(node);
+    }
+
+    /** Returns true if this node's log is gone or cannot be loaded. It then waits as long for nodes that are down as for active ones. */
+    private boolean hasLostLog() {
+        return log == OwnLog.CORRUPT || (log == OwnLog.NEW && replicas.leaderEpoch() > 0);
+    }
+
+    /** Returns true if a node has not responded, or has a longer log and cannot join the ISR yet. */
+    private boolean isUndecided() {
+        return comparisons.entrySet().stream()
+                .anyMatch(it -> it.getValue().error() != Errors.NONE
+                        || (it.getValue().isLonger() && !isActive(it.getKey())));
+    }
+
+    private List<Effect> decide(long nowMs) {
+        List<Effect> effects = new ArrayList<>();
+        if (isUndecided()) {
+            if (nowMs - startMs < MAX_WAIT_MS) {
+                return List.of();
+            }
+            effects.add(new Effect.StopWaiting(new TreeMap<>(comparisons)));
+        }
+        var longest = comparisons.entrySet().stream()
+                .filter(it -> it.getValue().isLonger() && isActive(it.getKey()))
+                .max(BY_LENGTH)
+                .orElse(null);
+        effects.add(longest == null ? new Effect.Lead() : handOver(longest, false));
+        return effects;
+    }
+
+    /**
+     * Chooses the successor for a log that cannot be loaded. At least {@code min.insync.replicas - 1} other replicas have
+     * each committed record. If fewer than that are silent, the longest log of the rest is complete. Otherwise all must
+     * respond, and the successor must reach the known end of this log.
+     */
+    private List<Effect> replaceCorrupt(long nowMs) {
+        var responses = comparisons.entrySet().stream()
+                .filter(it -> it.getValue().error() == Errors.NONE)
+                .toList();
+        int silent = replicas.replicas().size() - 1 - responses.size();
+        boolean isOverdue = nowMs - startMs >= MAX_WAIT_MS;
+        boolean isComplete = silent < replicas.minInSyncReplicas() - 1
+                && responses.stream().allMatch(it -> it.getValue().endOffset() > 0);
+        var best = responses.stream()
+                .filter(it -> it.getValue().endOffset() > 0
+                        && (isComplete || it.getValue().isLonger()))
+                .max(Comparator.comparing((Map.Entry<Integer, Comparison> it) ->
+                                it.getValue().isLonger())
+                        .thenComparing(BY_LENGTH)
+                        .thenComparing(it -> isActive(it.getKey())))
+                .orElse(null);
+        if (best != null && isActive(best.getKey()) && (silent == 0 || (isComplete && isOverdue))) {
+            return List.of(handOver(best, !isComplete));
+        }
+        return (silent == 0 && best == null) || isOverdue
+                ? List.of(new Effect.GiveUp(new TreeMap<>(comparisons)))
+                : List.of();
+    }
+
+    private Effect handOver(Map.Entry<Integer, Comparison> successor, boolean mayLoseRecords) {
+        proposal = new Proposal(successor.getKey(), replicas);
+        return new Effect.HandOver(successor.getKey(), successor.getValue().endOffset(), mayLoseRecords);
+    }
+}
