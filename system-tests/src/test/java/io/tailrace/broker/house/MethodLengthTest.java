@@ -37,8 +37,6 @@ final class MethodLengthTest {
             85,
             "MetadataRecordCodec.writeBody",
             103,
-            "PartitionLogVerticle.start",
-            89,
             "ServerFrames.json",
             82);
 

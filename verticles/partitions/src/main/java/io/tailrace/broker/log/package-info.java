@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Hosts the partition logs, with one {@link io.tailrace.broker.log.PartitionLogVerticle} per shard. Start reading
- * there.
+ * Hosts the partition logs, with one {@code Shard} per thread. Start reading there.
  *
  * <p><b>Turns.</b> A shard works in turns: it handles the waiting requests, then writes their batches together and
  * sends the replies.

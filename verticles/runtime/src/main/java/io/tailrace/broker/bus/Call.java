@@ -75,6 +75,11 @@ public final class Call<Q> {
             decided.add(call);
         }
 
+        /** Returns true if no reply waits for {@link #flush}. */
+        public boolean isEmpty() {
+            return decided.isEmpty();
+        }
+
         /** Sends the collected replies. Replies to a context that has closed are dropped. */
         public void flush() {
             while (!decided.isEmpty()) {
