@@ -238,8 +238,8 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
     /** Returns true if a node has not responded, or has a longer log and cannot join the ISR yet. */
     private boolean isUndecided() {
         return comparisons.entrySet().stream()
-                .anyMatch(it -> it.getValue().error() != Errors.NONE
-                        || (it.getValue().isLonger() && !isActive(it.getKey())));
+                .anyMatch(it ->
+                        it.getValue().error() != Errors.NONE || (it.getValue().isLonger() && !isActive(it.getKey())));
     }
 
     private List<Effect> decide(long nowMs) {

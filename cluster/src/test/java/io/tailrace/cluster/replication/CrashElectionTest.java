@@ -33,16 +33,21 @@ final class CrashElectionTest {
         ReplicaSet withPeer = new ReplicaSet(4, 7, List.of(1, 2, 3), List.of(1, 2), 2, alone.brokerEpochs());
         ReplicaSet single = new ReplicaSet(4, 7, List.of(1), List.of(1), 1, Map.of(1, 1L));
 
-        assertThat(CrashElection.startIfNeeded(1, alone, OwnLog.FOUND, false, 0)).isNotNull();
-        assertThat(CrashElection.startIfNeeded(1, alone, OwnLog.CORRUPT, true, 0)).isNotNull();
+        assertThat(CrashElection.startIfNeeded(1, alone, OwnLog.FOUND, false, 0))
+                .isNotNull();
+        assertThat(CrashElection.startIfNeeded(1, alone, OwnLog.CORRUPT, true, 0))
+                .isNotNull();
         assertThat(CrashElection.startIfNeeded(1, alone, OwnLog.FOUND, true, 0)).isNull();
-        assertThat(CrashElection.startIfNeeded(1, withPeer, OwnLog.FOUND, false, 0)).isNull();
-        assertThat(CrashElection.startIfNeeded(1, single, OwnLog.CORRUPT, false, 0)).isNull();
+        assertThat(CrashElection.startIfNeeded(1, withPeer, OwnLog.FOUND, false, 0))
+                .isNull();
+        assertThat(CrashElection.startIfNeeded(1, single, OwnLog.CORRUPT, false, 0))
+                .isNull();
     }
 
     @Test
     void aNewPartitionDoesNotWaitForNodesThatAreDown() {
-        assertThat(CrashElection.startIfNeeded(1, replicas(0, 2, 1), OwnLog.NEW, false, 0)).isNull();
+        assertThat(CrashElection.startIfNeeded(1, replicas(0, 2, 1), OwnLog.NEW, false, 0))
+                .isNull();
     }
 
     @Test
@@ -155,7 +160,8 @@ final class CrashElectionTest {
 
         elect(OwnLog.CORRUPT, replicas(4, 2, 1, 2));
         assertThat(round(0, longer(2, 3, 10), longer(3, 3, 20))).isEmpty();
-        assertThat(round(MAX_WAIT_MS, longer(2, 3, 10), longer(3, 3, 20))).hasExactlyElementsOfTypes(Effect.GiveUp.class);
+        assertThat(round(MAX_WAIT_MS, longer(2, 3, 10), longer(3, 3, 20)))
+                .hasExactlyElementsOfTypes(Effect.GiveUp.class);
     }
 
     @Test

@@ -32,13 +32,8 @@ final class MethodLengthTest {
     private static final int MAX_TEST_LINES = 100;
 
     /** The methods that are older than the limit, with their lengths. They must not grow. */
-    private static final Map<String, Integer> EXEMPT = Map.of(
-            "JsonTranslator.keyword",
-            85,
-            "MetadataRecordCodec.writeBody",
-            103,
-            "ServerFrames.json",
-            82);
+    private static final Map<String, Integer> EXEMPT =
+            Map.of("JsonTranslator.keyword", 85, "MetadataRecordCodec.writeBody", 103, "ServerFrames.json", 82);
 
     @Test
     void mainMethodsAreShort() throws IOException {

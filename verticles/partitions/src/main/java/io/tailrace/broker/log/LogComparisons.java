@@ -242,7 +242,8 @@ final class LogComparisons {
                     for (Election election : parts.keySet()) {
                         election.step(
                                 reply.succeeded()
-                                        ? compared(node, reply.result().results().get(index++))
+                                        ? compared(
+                                                node, reply.result().results().get(index++))
                                         : new Event.Unanswered(node, isUnserved(reply.cause())));
                     }
                     return Future.succeededFuture();
@@ -268,7 +269,8 @@ final class LogComparisons {
                         log.topicPartition(),
                         it.comparisons());
             case Effect.Lead it -> lead(election);
-            case Effect.HandOver it when log.isCorrupt() ->
+            case Effect.HandOver it
+            when log.isCorrupt() ->
                 LOG.warn(
                         "{}: the log cannot be loaded here. Node {}, whose log ends at {}, takes over as the leader. {}",
                         log.topicPartition(),

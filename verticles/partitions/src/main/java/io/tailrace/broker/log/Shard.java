@@ -136,12 +136,8 @@ final class Shard implements ReadPipeline.Host {
         followers = new Followers(replies, touched, parked, pages, new FollowerWindow(rules.nodeId()));
         replicas = NodeChannel.withBuffers(
                 vertx, deps.metadata(), Addresses::replicas, CompareLogs.class, CompareLogs.Reply.class);
-        comparisons = new LogComparisons(
-                vertx,
-                rules.nodeId(),
-                deps,
-                replicas,
-                this::leadAfterComparison, this::endTurn);
+        comparisons =
+                new LogComparisons(vertx, rules.nodeId(), deps, replicas, this::leadAfterComparison, this::endTurn);
         partitions = new HostedPartitions(shard, rules, deps, shardLog, leaders, followers, parked, comparisons);
         backPressure = new BackPressure(windows, leaders, partitions, deps.meters());
         cleanables = new Cleanables(partitions);

@@ -115,14 +115,14 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
         ProduceResponseData response = split(context, request, split);
         boolean silent = request.acks() == 0;
         long deadlineMs = context.receivedMs() + timeoutMs(context, request);
-        Future<Void> read = split.validate(split.read(check), validation);
+        Future<Void> read = split.validateSchemas(split.readRecords(check), validation);
         Future<?> sent = sequencer
                 .run(
                         context.connectionId(),
                         () -> request.transactionalId() == null
                                 ? read
                                 : read.compose(done -> verify(context, request.transactionalId(), split)))
-                .compose(checked -> split.send(bus, request.acks(), deadlineMs, context.connectionId()));
+                .compose(checked -> split.send(request.acks(), deadlineMs, context.connectionId()));
         return sent.compose(answered -> {
             if (silent) {
                 return split.hasFailed() ? Future.failedFuture(split.failure()) : Responses.silence();
@@ -173,10 +173,10 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
     private Future<Void> verify(RequestContext context, String transactionalId, ProduceSplit split) {
         short version = context.apiVersion();
         return (version >= FIRST_THAT_ADDS_PARTITIONS
-                        ? split.join(joined, (producerId, epoch, partitions) -> transactions
+                        ? split.joinTransaction(joined, (producerId, epoch, partitions) -> transactions
                                 .add(transactionalId, producerId, epoch, partitions)
                                 .map(error -> unconfirmed(version, error)))
-                        : split.verify(bus, (producerId, epoch, partitions) -> transactions
+                        : split.verifyTransaction((producerId, epoch, partitions) -> transactions
                                 .verify(transactionalId, producerId, epoch, partitions)
                                 .map(error -> unconfirmed(version, error))))
                 .mapEmpty();
@@ -247,14 +247,10 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
             ByteBuffer batches = records.buffer();
             Errors error = batchError(context.apiVersion(), batches);
             if (error == Errors.NONE) {
-                PartitionKey key = PartitionKey.of(topic, partition.index());
-                split.add(key, batches, answer);
                 NamedSchemas named = NamedSchemas.ifDemanded(topic);
-                if (named != null) {
-                    split.inspect(answer, named);
-                } else if ("false".equalsIgnoreCase(topic.configs().get(TopicSettings.RECORDS_CHECK))) {
-                    split.trust(key);
-                }
+                boolean isTrusted = named == null
+                        && "false".equalsIgnoreCase(topic.configs().get(TopicSettings.RECORDS_CHECK));
+                split.add(PartitionKey.of(topic, partition.index()), batches, answer, named, isTrusted);
             } else {
                 split.refuse(answer, error);
             }

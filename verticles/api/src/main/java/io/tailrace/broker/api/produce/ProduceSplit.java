@@ -14,19 +14,27 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMessage;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
-/** Splits one produce request by shard, checks and sends the parts, and writes their results into the response. */
+/**
+ * Takes the partitions of one produce request through these stages, and writes their results into the response. A
+ * partition that one stage rejects skips the later ones.
+ *
+ * <ol>
+ *   <li>{@link #readRecords}
+ *   <li>{@link #validateSchemas}
+ *   <li>{@link #joinTransaction} or {@link #verifyTransaction}, if the request is transactional
+ *   <li>{@link #send}
+ * </ol>
+ */
 final class ProduceSplit {
 
     /** Confirms with the coordinator that partitions belong to a producer's ongoing transaction. */
@@ -40,15 +48,47 @@ final class ProduceSplit {
      */
     private static final int MAX_PARTS = 2_000;
 
-    private final ShardSplit<Append.Part, PartitionProduceResponse> split;
+    /** One partition of the request. */
+    private static final class Partition {
+        final PartitionProduceResponse response;
+
+        /** The schemas that the records must use, or null if the topic demands none. */
+        final @Nullable NamedSchemas schemas;
+
+        /** True if the topic has disabled the record check. */
+        final boolean isTrusted;
+
+        /** The batches, with what the stages have learned about them. */
+        Append.Part part;
+
+        /** The error with which a stage has rejected the partition, or NONE. */
+        Errors error = Errors.NONE;
+
+        Partition(
+                Append.Part part,
+                PartitionProduceResponse response,
+                @Nullable NamedSchemas schemas,
+                boolean isTrusted) {
+            this.part = part;
+            this.response = response;
+            this.schemas = schemas;
+            this.isTrusted = isTrusted;
+        }
+
+        boolean isRejected() {
+            return error != Errors.NONE;
+        }
+    }
+
+    private final Bus bus;
     private final boolean byTopicId;
     private final EarlyRejections refused;
-    private final Set<PartitionKey> trusted = new HashSet<>(0);
-    private Map<PartitionProduceResponse, NamedSchemas> named = Collections.emptyMap();
+    private final List<Partition> partitions = new ArrayList<>();
+    private boolean hasSchemas;
     private Errors firstError = Errors.NONE;
 
     ProduceSplit(Bus bus, boolean byTopicId, EarlyRejections refused) {
-        this.split = new ShardSplit<>(bus, MAX_PARTS);
+        this.bus = bus;
         this.refused = refused;
         this.byTopicId = byTopicId;
     }
@@ -74,145 +114,145 @@ final class ProduceSplit {
         }
     }
 
+    /** Puts an error into the response entry of a partition that is not added. */
     void refuse(PartitionProduceResponse answer, Errors error) {
         note(error);
         answer.setErrorCode(error.code()).setBaseOffset(-1);
     }
 
-    void add(PartitionKey partition, ByteBuffer batches, PartitionProduceResponse answer) {
-        split.add(partition, new Append.Part(partition, -1, batches), answer);
-    }
-
-    /** Skips the record check for this partition, because its topic has disabled it. */
-    void trust(PartitionKey partition) {
-        trusted.add(partition);
-    }
-
-    /** Requires the batch of this response entry to use registered schemas. */
-    void inspect(PartitionProduceResponse answer, NamedSchemas schemas) {
-        named = named.isEmpty() ? new IdentityHashMap<>(2) : named;
-        named.put(answer, schemas);
-    }
-
-    /** After the batches are read, refuses those that fail schema validation. */
-    Future<Void> validate(Future<Void> read, SchemaValidation validation) {
-        if (named.isEmpty()) {
-            return read;
-        }
-        return read.succeeded() ? validate(validation) : read.compose(done -> validate(validation));
-    }
-
-    private Future<Void> validate(SchemaValidation validation) {
-        List<Future<?>> checks = new ArrayList<>(0);
-        named.forEach((answer, schemas) -> {
-            if (!validation.passesAtOnce(schemas)) {
-                checks.add(validation.rejection(schemas).andThen(checked -> checked.result()
-                        .ifPresent(why -> reject(answer, why))));
-            }
-        });
-        return checks.isEmpty() ? Future.succeededFuture() : Future.all(checks).mapEmpty();
-    }
-
-    @SuppressWarnings("ReferenceEquality") // response entries of different topics can be equal
-    private void reject(PartitionProduceResponse answer, Append.Result why) {
-        for (Shard<Append.Part, PartitionProduceResponse> shard : split.shards()) {
-            for (int i = shard.parts().size() - 1; i >= 0; i--) {
-                if (shard.answers().get(i) == answer) {
-                    refuse(shard.parts().remove(i), shard.answers().remove(i), why.error());
-                    answer.setErrorMessage(why.message());
-                }
-            }
-        }
-    }
-
     /**
-     * Parses the records of all batches. A batch that no consumer could read is rejected, and not sent to its shard.
+     * Adds a partition whose batches have passed the checks of their headers.
+     *
+     * @param schemas the schemas that its records must use, or null
+     * @param isTrusted true to skip the record check
      */
-    Future<Void> read(RecordCheck check) {
-        double weight = 0;
-        for (Shard<Append.Part, PartitionProduceResponse> shard : split.shards()) {
-            for (Append.Part part : shard.parts()) {
-                weight += trusted.contains(part.partition()) ? 0 : RecordCheck.weight(part.records());
+    void add(
+            PartitionKey key,
+            ByteBuffer batches,
+            PartitionProduceResponse answer,
+            @Nullable NamedSchemas schemas,
+            boolean isTrusted) {
+        partitions.add(new Partition(new Append.Part(key, -1, batches), answer, schemas, isTrusted));
+        hasSchemas |= schemas != null;
+    }
+
+    private void reject(Partition partition, Errors error) {
+        PartitionKey key = partition.part.partition();
+        refused.add(byTopicId ? key.topicId() : key.topic(), key.partition(), partition.part.records(), error);
+        partition.error = error;
+        refuse(partition.response, error);
+    }
+
+    private void rejectWithMessage(Partition partition, Errors error, @Nullable String message) {
+        reject(partition, error);
+        partition.response.setErrorMessage(message);
+    }
+
+    /** Rejects the partitions of a message that its shard has not answered. */
+    private void rejectUnanswered(List<Partition> unanswered, Throwable cause) {
+        Errors error = BusException.errorOf(cause);
+        for (Partition partition : unanswered) {
+            if (!partition.isRejected()) {
+                reject(partition, error);
             }
         }
-        if (weight <= 1 && read(check, RecordCheck.LIGHT_BYTES)) {
+    }
+
+    /** Parses the records of all batches, and rejects a batch that no consumer could read. */
+    Future<Void> readRecords(RecordCheck check) {
+        double weight = 0;
+        for (Partition partition : partitions) {
+            weight += partition.isTrusted ? 0 : RecordCheck.weight(partition.part.records());
+        }
+        if (weight <= 1 && readUpTo(check, RecordCheck.LIGHT_BYTES)) {
             return Future.succeededFuture();
         }
         return Vertx.currentContext()
-                .executeBlocking(() -> read(check, RecordCheck.MAX_DECOMPRESSED_BYTES), false)
+                .executeBlocking(() -> readUpTo(check, RecordCheck.MAX_DECOMPRESSED_BYTES), false)
                 .mapEmpty();
     }
 
     /** Returns false if a batch decompresses to more than {@code maxBytes}, and must be read again on a worker. */
-    private boolean read(RecordCheck check, long maxBytes) {
-        for (Shard<Append.Part, PartitionProduceResponse> shard : split.shards()) {
-            for (int i = shard.parts().size() - 1; i >= 0; i--) {
-                Append.Part part = shard.parts().get(i);
-                RecordReader.Outcome outcome = trusted.contains(part.partition()) || part.facts() != null
-                        ? null
-                        : check.read(
-                                part.records(),
-                                maxBytes,
-                                named.get(shard.answers().get(i)));
-                switch (outcome) {
-                    case null -> {}
-                    case RecordReader.Outcome.Readable readable -> shard.parts().set(i, part.read(readable.facts()));
-                    case RecordReader.Outcome.Unreadable unreadable ->
-                        refuseUnread(shard, i, unreadable.error(), unreadable.reason());
-                    case RecordReader.Outcome.TooLong tooLong -> {
-                        if (maxBytes < RecordCheck.MAX_DECOMPRESSED_BYTES) {
-                            return false;
-                        }
-                        refuseUnread(
-                                shard,
-                                i,
-                                Errors.INVALID_RECORD,
-                                "the batch decompresses to more than " + maxBytes + " bytes");
+    private boolean readUpTo(RecordCheck check, long maxBytes) {
+        for (Partition partition : partitions) {
+            if (partition.isTrusted || partition.isRejected() || partition.part.facts() != null) {
+                continue;
+            }
+            switch (check.read(partition.part.records(), maxBytes, partition.schemas)) {
+                case null -> {}
+                case RecordReader.Outcome.Readable readable -> partition.part = partition.part.read(readable.facts());
+                case RecordReader.Outcome.Unreadable unreadable ->
+                    rejectWithMessage(partition, unreadable.error(), unreadable.reason());
+                case RecordReader.Outcome.TooLong tooLong -> {
+                    if (maxBytes < RecordCheck.MAX_DECOMPRESSED_BYTES) {
+                        return false;
                     }
+                    rejectWithMessage(
+                            partition,
+                            Errors.INVALID_RECORD,
+                            "the batch decompresses to more than " + maxBytes + " bytes");
                 }
             }
         }
         return true;
     }
 
-    private void refuseUnread(
-            Shard<Append.Part, PartitionProduceResponse> shard, int index, Errors error, String reason) {
-        PartitionProduceResponse answer = shard.answers().remove(index);
-        refuse(shard.parts().remove(index), answer, error);
-        answer.setErrorMessage(reason);
+    /** Rejects the batches that fail schema validation, after {@code read} has completed. */
+    Future<Void> validateSchemas(Future<Void> read, SchemaValidation validation) {
+        if (!hasSchemas) {
+            return read;
+        }
+        return read.succeeded() ? lookUpSchemas(validation) : read.compose(done -> lookUpSchemas(validation));
+    }
+
+    private Future<Void> lookUpSchemas(SchemaValidation validation) {
+        List<Future<?>> checks = new ArrayList<>(0);
+        for (Partition partition : partitions) {
+            NamedSchemas schemas = partition.schemas;
+            if (schemas != null && !partition.isRejected() && !validation.passesAtOnce(schemas)) {
+                checks.add(validation.rejection(schemas).andThen(checked -> checked.result()
+                        .ifPresent(why -> rejectWithMessage(partition, why.error(), why.message()))));
+            }
+        }
+        return checks.isEmpty() ? Future.succeededFuture() : Future.all(checks).mapEmpty();
     }
 
     /**
-     * Adds the partitions to the batches' transaction, which has an epoch of its own. If the coordinator rejects a partition, its
-     * batches are rejected and not sent.
+     * Adds the partitions to the batches' transaction, which has an epoch of its own, and rejects those that the
+     * coordinator does not add. The last batch names the producer.
      */
-    Future<?> join(JoinedPartitions joined, Coordinator coordinator) {
+    Future<?> joinTransaction(JoinedPartitions joined, Coordinator coordinator) {
         BeginVerification.Part producer = null;
         Set<PartitionKey> missing = new HashSet<>();
-        for (Shard<Append.Part, PartitionProduceResponse> shard : split.shards()) {
-            for (int i = shard.parts().size() - 1; i >= 0; i--) {
-                Append.Part part = shard.parts().get(i);
-                BeginVerification.Part from = FirstBatch.producer(part.partition(), part.records());
-                if (from.producerId() < 0) {
-                    continue;
-                }
-                producer = producer == null ? from : producer;
-                if (from.producerId() != producer.producerId() || from.producerEpoch() != producer.producerEpoch()) {
-                    refuse(shard.parts().remove(i), shard.answers().remove(i), Errors.INVALID_PRODUCER_ID_MAPPING);
-                    continue;
-                }
-                shard.parts().set(i, part.with(TransactionTerms.joinedWithOwnEpoch()));
-                if (!joined.contains(from.producerId(), from.producerEpoch(), part.partition())) {
-                    missing.add(part.partition());
-                }
+        for (int i = partitions.size() - 1; i >= 0; i--) {
+            Partition partition = partitions.get(i);
+            if (partition.isRejected()) {
+                continue;
+            }
+            BeginVerification.Part from = producerOf(partition);
+            if (from.producerId() < 0) {
+                continue;
+            }
+            producer = producer == null ? from : producer;
+            if (from.producerId() != producer.producerId() || from.producerEpoch() != producer.producerEpoch()) {
+                reject(partition, Errors.INVALID_PRODUCER_ID_MAPPING);
+                continue;
+            }
+            partition.part = partition.part.with(TransactionTerms.joinedWithOwnEpoch());
+            if (!joined.contains(from.producerId(), from.producerEpoch(), from.partition())) {
+                missing.add(from.partition());
             }
         }
         return producer == null || missing.isEmpty()
                 ? Future.succeededFuture()
-                : join(producer, missing, joined, coordinator);
+                : addToTransaction(producer, missing, joined, coordinator);
     }
 
-    private Future<?> join(
+    private static BeginVerification.Part producerOf(Partition partition) {
+        return FirstBatch.producer(partition.part.partition(), partition.part.records());
+    }
+
+    private Future<?> addToTransaction(
             BeginVerification.Part producer,
             Set<PartitionKey> missing,
             JoinedPartitions joined,
@@ -225,94 +265,84 @@ final class ProduceSplit {
                     if (error == Errors.NONE) {
                         joined.add(producer.producerId(), producer.producerEpoch(), missing);
                     } else {
-                        split.shards().forEach(shard -> refuse(shard, missing, error));
+                        partitions.stream()
+                                .filter(it -> !it.isRejected() && missing.contains(it.part.partition()))
+                                .forEach(it -> reject(it, error));
                     }
                     return error;
                 });
     }
 
-    private void refuse(
-            Shard<Append.Part, PartitionProduceResponse> shard, Set<PartitionKey> partitions, Errors error) {
-        for (int i = shard.parts().size() - 1; i >= 0; i--) {
-            if (partitions.contains(shard.parts().get(i).partition())) {
-                refuse(shard.parts().remove(i), shard.answers().remove(i), error);
-            }
-        }
-    }
-
     /**
      * Verifies the first batch of a transaction in each partition (KIP-890), where transactions share the producer's epoch.
-     * Batches without an ongoing transaction are rejected and not sent. A known transaction costs one round trip to the shard.
+     * It rejects batches without an ongoing transaction. A known transaction costs one round trip to the shard.
      */
-    Future<?> verify(Bus bus, Coordinator coordinator) {
-        return split.askEach(shard -> {
-            List<BeginVerification.Part> producers = shard.parts().stream()
-                    .map(part -> FirstBatch.producer(part.partition(), part.records()))
-                    .toList();
-            return bus.ask(shard.number(), new BeginVerification(producers))
-                    .compose(reply -> verify(shard, producers, reply.starts(), coordinator))
-                    .otherwise(lost -> {
-                        fill(shard, BusException.errorOf(lost));
-                        shard.parts().clear();
-                        return false;
-                    });
-        });
+    Future<?> verifyTransaction(Coordinator coordinator) {
+        ShardSplit<BeginVerification.Part, Partition> split = new ShardSplit<>(bus, MAX_PARTS);
+        for (Partition partition : partitions) {
+            if (!partition.isRejected()) {
+                split.add(partition.part.partition(), producerOf(partition), partition);
+            }
+        }
+        return split.askEach(shard -> bus.ask(shard.number(), new BeginVerification(shard.parts()))
+                .compose(reply -> confirmFirstBatches(shard, reply.starts(), coordinator))
+                .otherwise(lost -> {
+                    rejectUnanswered(shard.answers(), lost);
+                    return false;
+                }));
     }
 
-    private Future<Boolean> verify(
-            Shard<Append.Part, PartitionProduceResponse> shard,
-            List<BeginVerification.Part> producers,
+    private Future<Boolean> confirmFirstBatches(
+            Shard<BeginVerification.Part, Partition> shard,
             List<BeginVerification.Start> starts,
             Coordinator coordinator) {
         Set<TopicPartition> first = new HashSet<>();
-        BeginVerification.Part producer = producers.get(0);
+        BeginVerification.Part producer = shard.parts().get(0);
         for (int i = 0; i < starts.size(); i++) {
             if (starts.get(i).guard() != 0) {
-                producer = producers.get(i); // all batches of a request come from one producer
+                producer = shard.parts().get(i); // all batches of a request come from one producer
                 first.add(producer.partition().topicPartition());
             }
         }
         Future<Errors> confirmed = first.isEmpty()
                 ? Future.succeededFuture(Errors.NONE)
                 : coordinator.confirm(producer.producerId(), producer.producerEpoch(), first);
-        return confirmed.map(error -> take(shard, starts, error));
+        return confirmed.map(error -> {
+            for (int i = 0; i < starts.size(); i++) {
+                applyVerification(shard.answers().get(i), starts.get(i), error);
+            }
+            return true;
+        });
     }
 
-    /**
-     * @param unconfirmed the coordinator's error for the parts with a guard, or NONE
-     */
-    private boolean take(
-            Shard<Append.Part, PartitionProduceResponse> shard,
-            List<BeginVerification.Start> starts,
-            Errors unconfirmed) {
-        boolean all = true;
-        for (int i = starts.size() - 1; i >= 0; i--) {
-            BeginVerification.Start start = starts.get(i);
-            Errors refusal = start.guard() == 0 ? start.refusal() : unconfirmed;
-            if (refusal != Errors.NONE) {
-                refuse(shard.parts().remove(i), shard.answers().remove(i), errorFor(refusal));
-                all = false;
-            } else if (start.guard() != 0) {
-                TransactionTerms terms = TransactionTerms.verified(start.guard());
-                shard.parts().set(i, shard.parts().get(i).with(terms));
-            }
+    /** @param unconfirmed the coordinator's error for the partitions with a guard, or NONE */
+    private void applyVerification(Partition partition, BeginVerification.Start start, Errors unconfirmed) {
+        Errors refusal = start.guard() == 0 ? start.refusal() : unconfirmed;
+        if (refusal != Errors.NONE) {
+            reject(partition, errorFor(refusal));
+        } else if (start.guard() != 0) {
+            partition.part = partition.part.with(TransactionTerms.verified(start.guard()));
         }
-        return all;
     }
 
     /** Sends the batches to their shards. Completes when all results are in the response. */
-    Future<?> send(Bus bus, short acks, long deadlineMs, long connectionId) {
-        split.shards().forEach(shard -> shard.parts().replaceAll(this::withEarlierError));
-        return split.askEach(shard -> shard.parts().isEmpty()
-                ? Future.succeededFuture()
-                : bus.ask(
-                                shard.number(),
-                                new Append(Append.Origin.CLIENT, acks, deadlineMs, shard.parts(), connectionId))
-                        .map(reply -> {
-                            shard.fill(reply.results(), this::fill);
-                            return true;
-                        })
-                        .otherwise(lost -> fill(shard, BusException.errorOf(lost))));
+    Future<?> send(short acks, long deadlineMs, long connectionId) {
+        ShardSplit<Append.Part, Partition> split = new ShardSplit<>(bus, MAX_PARTS);
+        for (Partition partition : partitions) {
+            if (!partition.isRejected()) {
+                split.add(partition.part.partition(), withEarlierError(partition.part), partition);
+            }
+        }
+        return split.askEach(shard -> bus.ask(
+                        shard.number(), new Append(Append.Origin.CLIENT, acks, deadlineMs, shard.parts(), connectionId))
+                .map(reply -> {
+                    shard.fill(reply.results(), this::applyResult);
+                    return true;
+                })
+                .otherwise(lost -> {
+                    rejectUnanswered(shard.answers(), lost);
+                    return false;
+                }));
     }
 
     /**
@@ -324,7 +354,8 @@ final class ProduceSplit {
         return earlier == Errors.NONE ? part : part.after(earlier);
     }
 
-    private void fill(PartitionProduceResponse answer, Append.Result result) {
+    private void applyResult(Partition partition, Append.Result result) {
+        PartitionProduceResponse answer = partition.response;
         note(result.error());
         boolean isForgotten = result.error() == Errors.NONE && result.baseOffset() < 0;
         // Clients treat this code as a success without an offset.
@@ -344,18 +375,5 @@ final class ProduceSplit {
     /** Maps the error for a topic that was deleted meanwhile, if the request identifies topics by name. */
     private Errors errorFor(Errors error) {
         return error == Errors.UNKNOWN_TOPIC_ID && !byTopicId ? Errors.UNKNOWN_TOPIC_OR_PARTITION : error;
-    }
-
-    private boolean fill(Shard<Append.Part, PartitionProduceResponse> shard, Errors error) {
-        for (int i = 0; i < shard.parts().size(); i++) {
-            refuse(shard.parts().get(i), shard.answers().get(i), error);
-        }
-        return false;
-    }
-
-    private void refuse(Append.Part part, PartitionProduceResponse answer, Errors error) {
-        PartitionKey partition = part.partition();
-        refused.add(byTopicId ? partition.topicId() : partition.topic(), partition.partition(), part.records(), error);
-        refuse(answer, error);
     }
 }
