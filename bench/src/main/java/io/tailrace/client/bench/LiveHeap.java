@@ -3,6 +3,7 @@ package io.tailrace.client.bench;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
@@ -12,7 +13,7 @@ import java.util.regex.Pattern;
  * Measures a JVM's live heap with {@code jcmd PID GC.class_histogram}, which runs a full collection. Resident memory
  * would be misleading, because a heap keeps memory that it no longer uses.
  */
-final class LiveHeap {
+public final class LiveHeap {
 
     /**
      * Matches the last line of the histogram, such as {@code Total 1234 56789}, which has the number of objects and
@@ -22,9 +23,12 @@ final class LiveHeap {
 
     private LiveHeap() {}
 
-    /** Returns the live bytes, or empty if the process is not a JVM that we can attach to. */
-    static OptionalLong bytes(long pid) throws IOException {
+    /** Returns the live bytes, or empty if {@code jcmd} is missing or the process is not a JVM that we can attach to. */
+    public static OptionalLong bytes(long pid) throws IOException {
         Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
+        if (!Files.isExecutable(jcmd)) {
+            return OptionalLong.empty();
+        }
         Process asked = new ProcessBuilder(jcmd.toString(), Long.toString(pid), "GC.class_histogram")
                 .redirectErrorStream(true)
                 .start();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.bench.gateway;
 
+import io.tailrace.client.bench.LiveHeap;
 import io.tailrace.client.bench.Measure;
 import io.tailrace.client.bench.ProcessStats;
 import java.util.ArrayList;
@@ -29,11 +30,11 @@ final class IdleConnections implements GatewayBench.Scenario {
         try (Fleet first = new Fleet(plan.http(), WARM_UP_CONNECTIONS, plan.compress())) {
             first.open(WARM_UP_CONNECTIONS, NOTHING, ns -> {});
         }
-        OptionalLong heapBefore = HeapProbe.liveBytes(pid);
+        OptionalLong heapBefore = LiveHeap.bytes(pid);
         ProcessStats before = ProcessStats.read(pid);
         try (Fleet fleet = new Fleet(plan.http(), plan.clients(), plan.compress())) {
             fleet.open(plan.clients(), NOTHING, ns -> {});
-            OptionalLong heapAfter = HeapProbe.liveBytes(pid);
+            OptionalLong heapAfter = LiveHeap.bytes(pid);
             ProcessStats after = ProcessStats.read(pid);
             Thread.sleep(plan.seconds() * 1000L);
             ProcessStats later = ProcessStats.read(pid);
