@@ -86,7 +86,8 @@ class ColdReadsTest {
 
     @Test
     void theLoaderReadsTheEndOfAnIdleLogBeforeTheShardTrimsIt() {
-        PartitionKey key = PartitionKey.of(fillAndRestart(1), 2);
+        // Only a log that does not sync each batch gets zeros that must be trimmed.
+        PartitionKey key = PartitionKey.of(fillAndRestart(1, 1_000), 2);
         Map<Path, Long> loadedEnds = new ConcurrentHashMap<>();
         CompletableFuture<Boolean> wasLoaded = new CompletableFuture<>();
         node.disk().onRead(access -> {
@@ -146,9 +147,22 @@ class ColdReadsTest {
 
     /** Batches are small, medium or larger than a fetch, in several segments with index entries on disk. */
     private TopicImage fillAndRestart(int records) {
+        return fillAndRestart(records, 1);
+    }
+
+    private TopicImage fillAndRestart(int records, int flushMessages) {
         node = new TestNode(1, directory, controller, new TestWire());
         TopicImage topic = controller.createTopic(
-                "cold", 3, List.of(1), Map.of("segment.bytes", "12000000", "max.message.bytes", "2000000"));
+                "cold",
+                3,
+                List.of(1),
+                Map.of(
+                        "segment.bytes",
+                        "12000000",
+                        "max.message.bytes",
+                        "2000000",
+                        "flush.messages",
+                        String.valueOf(flushMessages)));
         Random random = new Random(2);
         await(Future.all(IntStream.range(0, records)
                 .map(i -> i % 300 == 7 ? 1_500_000 : random.nextInt(random.nextBoolean() ? 200 : 40_000))
