@@ -74,6 +74,7 @@ public final class Broker {
     private final ListenerDependencies listenerDeps;
     private volatile @Nullable KafkaListeners listeners;
     private volatile OptionalInt httpPort = OptionalInt.empty();
+    private volatile boolean stopping;
 
     private Broker(Vertx vertx, BrokerConfig config, ClusterPort clusterPort, NodeStorage storage) {
         this.vertx = vertx;
@@ -101,9 +102,8 @@ public final class Broker {
         } catch (IllegalStateException unusable) {
             return Future.failedFuture(unusable);
         }
-        Future<Vertx> made = tls.map(
-                        it -> VertxSettings.createClustered(config.node().id(), config.cluster(), it, losses))
-                .orElseGet(() -> Future.succeededFuture(VertxSettings.create()));
+        Future<Vertx> made = tls.map(it -> VertxSettings.createClustered(config, it, losses))
+                .orElseGet(() -> Future.succeededFuture(VertxSettings.create(config)));
         made.onFailure(started::fail).onSuccess(vertx -> ClusterPort.take(vertx, config, tls)
                 .compose(clusterPort -> vertx.<NodeStorage>executeBlocking(
                                 () -> NodeStorage.open(config, clusterPort.clusterId()))
@@ -170,8 +170,10 @@ public final class Broker {
     }
 
     private Future<?> listen() {
+        NodeRelays relays = new NodeRelays(
+                config.node().id(), config.listeners().loadBalancer(), clusterPort, core.metadata(), core.racks);
         KafkaListeners opening = new KafkaListeners(
-                vertx, core.live, core.gatekeeper, core.apis(), listenerDeps, core.metadata::readdress);
+                vertx, core.live, core.gatekeeper, core.apis(), listenerDeps, relays, core.metadata::readdress);
         listeners = opening;
         return opening.listen(config.listeners().bound());
     }
@@ -231,13 +233,15 @@ public final class Broker {
                                         .map(ServerTls::toOptions)),
                         kafkaOverWebSockets(),
                         new GatewayDeployment.Telling(
-                                traffic,
-                                scrape,
-                                storage.space(),
-                                clusterPort::conflict,
-                                core::problems,
-                                metrics.gateway()))
+                                traffic, scrape, storage.space(), this::unready, core::problems, metrics.gateway()))
                 .onSuccess(port -> httpPort = port);
+    }
+
+    /** Returns why the node is not ready. A stopping node of a shared address takes no new clients, since it would cut their relays. */
+    private Optional<String> unready() {
+        return stopping && !config.listeners().loadBalancer().shared().isEmpty()
+                ? Optional.of("this node is stopping")
+                : clusterPort.conflict();
     }
 
     /** Kafka connections at the gateway share the APIs and the budgets of the listeners. */
@@ -280,6 +284,7 @@ public final class Broker {
 
     /** Stops cleanly: what was taken is answered, what was written is synced. Never fails; what went wrong is logged. */
     public Future<Void> stop() {
+        stopping = true;
         Promise<Void> stopped = Promise.promise();
         core.stop().onComplete(closed -> vertx.close().onComplete(gone -> {
             storage.locks().close();

@@ -13,6 +13,8 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,8 +38,13 @@ final class KafkaListeners {
     private final Gatekeeper gatekeeper;
     private final ApiRegistry apis;
     private final ListenerDependencies deps;
+    private final NodeRelays relays;
     private final Function<List<ListenerAddress>, Future<?>> announce;
     private final Map<ListenerAddress, Open> open = new LinkedHashMap<>();
+
+    /** The newest listener of each name. One that has been closed refuses relayed clients. */
+    private final Map<String, KafkaListener> byName = new ConcurrentHashMap<>();
+
     private Future<?> settled = Future.succeededFuture();
     private boolean closed;
 
@@ -50,12 +57,14 @@ final class KafkaListeners {
             Gatekeeper gatekeeper,
             ApiRegistry apis,
             ListenerDependencies deps,
+            NodeRelays relays,
             Function<List<ListenerAddress>, Future<?>> announce) {
         this.vertx = vertx;
         this.live = live;
         this.gatekeeper = gatekeeper;
         this.apis = apis;
         this.deps = deps;
+        this.relays = relays;
         this.announce = announce;
     }
 
@@ -63,6 +72,7 @@ final class KafkaListeners {
     Future<?> listen(List<ListenerAddress> atStart) {
         Future<?> listening = open(atStart);
         return listening.onSuccess(any -> {
+            relays.serve(this::find);
             live.onChange(this::follow);
             follow(live.get());
         });
@@ -106,7 +116,8 @@ final class KafkaListeners {
                 ListenerSettings.of(address, live.get()).with(gatekeeper.tls(address)),
                 apis,
                 deps.with(new LiveAdmission(live, gatekeeper.admission(address)))
-                        .with(gatekeeper.authenticators(address)));
+                        .with(gatekeeper.authenticators(address)),
+                relays.routing(address.name()));
         return listener.listen()
                 .recover(failure -> Future.failedFuture(new IOException(
                         "listeners: cannot listen on " + address + ": " + failure.getMessage(), failure)))
@@ -115,6 +126,7 @@ final class KafkaListeners {
 
     private synchronized void opened(ListenerAddress address, Open listener) {
         open.put(address, listener);
+        byName.put(address.name(), listener.listener);
     }
 
     private synchronized Future<Void> close(List<ListenerAddress> addresses) {
@@ -123,6 +135,11 @@ final class KafkaListeners {
                 .map(it -> it == null ? Future.<Void>succeededFuture() : it.listener.close())
                 .toList();
         return Future.join(closing).mapEmpty();
+    }
+
+    /** Takes no lock, because the cluster port's event loop calls it. */
+    private Optional<KafkaListener> find(String name) {
+        return Optional.ofNullable(byName.get(name));
     }
 
     private synchronized List<ListenerAddress> addresses() {

@@ -222,7 +222,11 @@ final class NodeMetadata {
      * name if it binds every interface.
      */
     private List<Endpoint> endpoints(List<ListenerAddress> bound) {
-        return Stream.concat(bound.stream().map(this::endpointOf), Stream.of(webSocketEndpoint()))
+        Stream<Endpoint> shared = bound.stream()
+                .flatMap(it -> config.listeners().loadBalancer().shared(it.name()).stream()
+                        .map(address -> address.endpoint(config.node().id(), it.securityProtocol())));
+        return Stream.concat(
+                        Stream.concat(bound.stream().map(this::endpointOf), Stream.of(webSocketEndpoint())), shared)
                 .toList();
     }
 

@@ -2,6 +2,7 @@
 package io.tailrace.broker;
 
 import com.hazelcast.config.Config;
+import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ClusterConfig;
 import io.tailrace.broker.membership.HazelcastMembership;
 import io.tailrace.broker.membership.MembershipConfig;
@@ -21,6 +22,7 @@ import io.vertx.core.eventbus.EventBusOptions;
 import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.transport.Transport;
 import java.security.Security;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
@@ -58,15 +60,19 @@ final class VertxSettings {
 
     private VertxSettings() {}
 
-    static Vertx create() {
-        return Vertx.vertx(options());
+    static Vertx create(BrokerConfig node) {
+        VertxBuilder builder = Vertx.builder().with(options());
+        ProxiedHttp.wrap(Optional.empty(), node).ifPresent(builder::withTransport);
+        return builder.build();
     }
 
     /**
      * @param tls the TLS settings for connections between nodes
      * @param lost receives the id of each node that leaves the membership, on any thread
      */
-    static Future<Vertx> createClustered(int nodeId, ClusterConfig config, NodeTls tls, IntConsumer lost) {
+    static Future<Vertx> createClustered(BrokerConfig node, NodeTls tls, IntConsumer lost) {
+        int nodeId = node.node().id();
+        ClusterConfig config = node.cluster();
         if (Security.getProperty(DNS_CACHE_TTL_PROPERTY) == null) {
             Security.setProperty(DNS_CACHE_TTL_PROPERTY, Integer.toString(DNS_CACHE_TTL_S));
         }
@@ -102,9 +108,10 @@ final class VertxSettings {
                 tls,
                 older);
         VertxBuilder builder = Vertx.builder().with(options).withClusterManager(member);
-        if (tls.isOn()) {
-            builder.withTransport(new BusTransport(tls, older, bound.busPort(), member::isEncryptedBus));
-        }
+        Optional<Transport> bus = tls.isOn()
+                ? Optional.of(new BusTransport(tls, older, bound.busPort(), member::isEncryptedBus))
+                : Optional.empty();
+        ProxiedHttp.wrap(bus, node).ifPresent(builder::withTransport);
         return builder.buildClustered();
     }
 

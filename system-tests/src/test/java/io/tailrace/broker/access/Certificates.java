@@ -28,7 +28,7 @@ public final class Certificates {
     }
 
     /** Returns a store whose certificate was issued {@code ageDays} ago, for 90 days. */
-    Path identity(String name, int ageDays, String subjectName) throws Exception {
+    public Path identity(String name, int ageDays, String subjectName) throws Exception {
         Path store = dir.resolve(name + ".p12");
         keytool(
                 "-genkeypair",

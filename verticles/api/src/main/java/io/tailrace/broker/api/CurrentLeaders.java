@@ -5,6 +5,7 @@ import io.tailrace.broker.request.RequestContext;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.SharedAddress;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -25,7 +26,7 @@ public final class CurrentLeaders {
 
     public CurrentLeaders(ClusterImage image, RequestContext context) {
         this.image = image;
-        this.listener = context.listener();
+        this.listener = SharedAddress.advertisedName(image, context.listener());
     }
 
     /** Returns the partition if the client can reach its leader, and adds that leader to the endpoints. */

@@ -6,6 +6,7 @@ import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.BrokerImage.Endpoint;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.SharedAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -18,8 +19,14 @@ import org.apache.kafka.common.protocol.Errors;
  * <p>A node that advertises no address is listed with the address that this client dialled. So a broker on a laptop, in
  * a container or behind a port forward needs no configuration. The gateway uses no listener and gets any address, as it
  * needs only the node id.
+ *
+ * @param endpointName the listener's name, or that of its {@link SharedAddress}
  */
-public record Reachable(ClusterImage image, RequestContext context) {
+public record Reachable(ClusterImage image, RequestContext context, String endpointName) {
+
+    public Reachable(ClusterImage image, RequestContext context) {
+        this(image, context, SharedAddress.advertisedName(image, context.listener()));
+    }
 
     /**
      * A node and how to reach it.
@@ -71,7 +78,8 @@ public record Reachable(ClusterImage image, RequestContext context) {
 
     private Optional<Node> node(BrokerImage broker) {
         for (Endpoint endpoint : broker.endpoints()) {
-            if (endpoint.listener().equalsIgnoreCase(context.listener()) || ApiCallVerticle.isGateway(context)) {
+            if (endpoint.listener().equalsIgnoreCase(endpointName) && !SharedAddress.isUnlisted(endpoint)
+                    || ApiCallVerticle.isGateway(context)) {
                 boolean advertised = !endpoint.host().isEmpty();
                 String host = advertised ? endpoint.host() : context.dialled().getHostString();
                 int port = endpoint.port() > 0

@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The listeners for clients.
@@ -16,7 +17,8 @@ import java.util.stream.Collectors;
  * @param advertised the addresses for clients. A listener without an entry advertises the address that each client
  *     connected to
  */
-public record ListenersConfig(List<ListenerAddress> bound, List<ListenerAddress> advertised) {
+public record ListenersConfig(
+        List<ListenerAddress> bound, List<ListenerAddress> advertised, LoadBalancerConfig loadBalancer) {
 
     private static final String ADDRESSES = "NAME://host:port, separated by commas";
 
@@ -44,7 +46,9 @@ public record ListenersConfig(List<ListenerAddress> bound, List<ListenerAddress>
 
     private static final Set<String> KNOWN = Set.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
 
-    static final List<Key<?>> KEYS = List.of(LISTENERS, ADVERTISED, PROTOCOLS);
+    static final List<Key<?>> KEYS = Stream.concat(
+                    Stream.<Key<?>>of(LISTENERS, ADVERTISED, PROTOCOLS), LoadBalancerConfig.KEYS.stream())
+            .toList();
 
     static ListenersConfig from(Settings settings) {
         Map<String, String> protocols = protocols(settings);
@@ -83,7 +87,8 @@ public record ListenersConfig(List<ListenerAddress> bound, List<ListenerAddress>
                 advertised.stream()
                         .filter(address ->
                                 closed.stream().noneMatch(it -> it.name().equals(address.name())))
-                        .toList());
+                        .toList(),
+                LoadBalancerConfig.from(settings, bound));
     }
 
     /**
@@ -141,10 +146,10 @@ public record ListenersConfig(List<ListenerAddress> bound, List<ListenerAddress>
         return settings.get(key).stream()
                 .flatMap(text -> {
                     try {
-                        return java.util.stream.Stream.of(ListenerAddress.parse(text, protocols));
+                        return Stream.of(ListenerAddress.parse(text, protocols));
                     } catch (IllegalArgumentException bad) {
                         settings.problem(key.name() + ": " + bad.getMessage());
-                        return java.util.stream.Stream.empty();
+                        return Stream.empty();
                     }
                 })
                 .toList();

@@ -10,7 +10,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The proxies whose {@code X-Forwarded-For} header is believed.
+ * The proxies whose {@code X-Forwarded-For} header or PROXY header is believed.
  *
  * <p>Each proxy appends the address of its own peer, and a client can send any entries before that. So the header is
  * read from its end, up to the first address that is not a trusted proxy. No host name is ever resolved.
@@ -67,7 +67,8 @@ public final class TrustedProxies {
         return entries.hashCode();
     }
 
-    private boolean isTrusted(InetAddress address) {
+    /** Returns true if the address is that of a trusted proxy. */
+    public boolean isTrusted(InetAddress address) {
         InetSocketAddress socket = new InetSocketAddress(address, 0);
         return ranges.stream().anyMatch(range -> range.matches(socket));
     }

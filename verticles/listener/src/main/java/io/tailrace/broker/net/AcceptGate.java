@@ -54,9 +54,9 @@ final class AcceptGate extends ChannelInboundHandlerAdapter {
         });
     }
 
-    /** Closes the listening socket that accepted {@code connection}. Existing connections stay open. */
+    /** Closes the listening socket that accepted {@code connection}. Existing connections stay open, and so does the cluster port. */
     static void shut(Channel connection) {
-        if (connection.parent() != null) {
+        if (connection.parent() != null && !connection.hasAttr(Channels.ADOPTED)) {
             ChannelFuture unused = connection.parent().close();
         }
     }

@@ -30,6 +30,19 @@ public final class ConnectionCounts {
         total--;
     }
 
+    /** Counts a connection whose client is not known yet. If this returns true, the caller must call {@link #unreserve} later. */
+    synchronized boolean tryReserve(ConnectionRules rules) {
+        if (total >= rules.maxConnections()) {
+            return false;
+        }
+        total++;
+        return true;
+    }
+
+    synchronized void unreserve() {
+        total--;
+    }
+
     /** Returns the number of open connections. */
     public synchronized int total() {
         return total;

@@ -23,12 +23,27 @@ final class ConnectionServices {
     private final ListenerConfig config;
     private final ApiRegistry apis;
     private final ListenerDependencies deps;
-    private final LogLimiter lines = new LogLimiter(LINES);
+    private final LogLimiter lines;
+
+    /** Limits the lines about clients that reach a wrong node, which retry without end. */
+    private final LogLimiter advice;
 
     ConnectionServices(ListenerConfig config, ApiRegistry apis, ListenerDependencies deps) {
+        this(config, apis, deps, new LogLimiter(LINES), new LogLimiter(LINES, 60_000));
+    }
+
+    private ConnectionServices(
+            ListenerConfig config, ApiRegistry apis, ListenerDependencies deps, LogLimiter lines, LogLimiter advice) {
+        this.lines = lines;
+        this.advice = advice;
         this.config = config;
         this.apis = apis;
         this.deps = deps;
+    }
+
+    /** Returns a copy for one connection, with another throttle. */
+    ConnectionServices with(RequestThrottle throttle) {
+        return new ConnectionServices(config, apis, deps.with(throttle), lines, advice);
     }
 
     ListenerConfig config() {
@@ -72,6 +87,23 @@ final class ConnectionServices {
         return waitMs;
     }
 
+    /** Counts a connection until its PROXY header names the client. Call {@link #unreserve} later if this returns true. */
+    boolean reserve(Channel connection, InetSocketAddress proxy) {
+        ConnectionRules rules = deps.admission().rules(config.connections());
+        if (deps.descriptors().isTouchedBy(connection)) {
+            refuse(proxy, deps.descriptors().reason());
+        } else if (deps.counts().tryReserve(rules)) {
+            return true;
+        } else {
+            refuse(proxy, "max.connections is " + rules.maxConnections());
+        }
+        return false;
+    }
+
+    void unreserve() {
+        deps.counts().unreserve();
+    }
+
     private long refuse(InetSocketAddress remote, String reason) {
         deps.metrics().connectionRefused();
         if (mayLog()) {
@@ -100,6 +132,33 @@ final class ConnectionServices {
                     connection.id(),
                     connection.remote(),
                     reason);
+        }
+    }
+
+    /** Counts and logs a connection that is closed before it is served, or while it is relayed. */
+    void broken(InetSocketAddress remote, String reason) {
+        deps.metrics().connectionBroken();
+        if (mayLog()) {
+            LOG.warn("connection closed: listener={} remote={} reason={}", config.name(), remote, reason);
+        }
+    }
+
+    void relayFailed(InetSocketAddress remote, int nodeId, Throwable failure) {
+        deps.metrics().relayFailed();
+        if (mayLog()) {
+            LOG.warn(
+                    "cannot relay: listener={} remote={} node={} reason={}",
+                    config.name(),
+                    remote,
+                    nodeId,
+                    failure.getMessage());
+        }
+    }
+
+    /** Logs that a client of a shared address has reached a wrong node, with the remedy. */
+    void advise(InetSocketAddress remote, String reason) {
+        if (advice.allows(SteadyClock.nowMs())) {
+            LOG.warn("client reached a wrong node: listener={} remote={} reason={}", config.name(), remote, reason);
         }
     }
 

@@ -4,6 +4,7 @@ package io.tailrace.broker.net;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelConfig;
 import io.netty.channel.RecvByteBufAllocator;
 import io.netty.util.UncheckedBooleanSupplier;
@@ -26,10 +27,19 @@ public final class FrameReads implements RecvByteBufAllocator {
     /** With a heap of up to 512 MiB, Netty's default allocator reuses no larger buffers. */
     private static final int SMALL_BYTES = 16 * 1024;
 
-    private final Supplier<@Nullable ByteBuf> target;
+    private Supplier<@Nullable ByteBuf> target;
 
     public FrameReads(Supplier<@Nullable ByteBuf> target) {
         this.target = target;
+    }
+
+    /** Directs a channel's reads. Netty keeps the allocator of the first read, so one that the channel has is changed in place. */
+    static void guide(Channel channel, Supplier<@Nullable ByteBuf> target) {
+        if (channel.config().getRecvByteBufAllocator() instanceof FrameReads reads) {
+            reads.target = target;
+        } else {
+            channel.config().setRecvByteBufAllocator(new FrameReads(target));
+        }
     }
 
     @Override

@@ -53,11 +53,12 @@ final class HangUpWatch {
     void onRequest(AbstractRequest request) {
         if (!producesWithoutAcks && request instanceof ProduceRequest produce && produce.acks() == 0) {
             producesWithoutAcks = true;
-            ignoreHangUp();
+            ignoreHangUp(channel);
         }
     }
 
-    private void ignoreHangUp() {
+    /** Lets the channel notice its end only by reading. */
+    static void ignoreHangUp(Channel channel) {
         if (channel instanceof EpollSocketChannel && channel.isActive()) {
             try {
                 // Netty cannot resume a channel that had no flag at all. This one is always in effect anyway.
@@ -67,6 +68,24 @@ final class HangUpWatch {
                 throw new ChannelException("cannot clear EPOLLRDHUP", e);
             }
         }
+    }
+
+    /** Undoes {@link #ignoreHangUp}. */
+    static void noticeHangUp(Channel channel) {
+        if (channel instanceof EpollSocketChannel && channel.isActive()) {
+            try {
+                SET_FLAG.invoke(channel, EPOLLRDHUP);
+            } catch (ReflectiveOperationException e) {
+                throw new ChannelException("cannot set EPOLLRDHUP", e);
+            }
+        }
+    }
+
+    /** Returns true if the peer has reset the connection. */
+    static boolean isReset(Channel channel) {
+        return channel instanceof EpollSocketChannel socket
+                && socket.isActive()
+                && socket.tcpInfo().state() == CLOSE;
     }
 
     /** Returns true if the client has reset the connection, or has closed it and expects responses. */

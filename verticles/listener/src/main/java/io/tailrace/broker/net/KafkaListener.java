@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.net;
 
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslHandler;
 import io.tailrace.broker.request.ApiRegistry;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,10 +36,22 @@ public final class KafkaListener {
     private final ApiRegistry apis;
     private final ListenerDependencies deps;
     private final List<ListenerVerticle> loops = new CopyOnWriteArrayList<>();
-    private @Nullable String deploymentId;
+    private final @Nullable Routed routed;
+    private volatile @Nullable String deploymentId;
 
     /** Creates the listener without binding its port. */
     public KafkaListener(Vertx vertx, ListenerConfig config, ApiRegistry apis, ListenerDependencies deps) {
+        this(vertx, config, apis, deps, Optional.empty());
+    }
+
+    /** Creates a listener that may stand behind a load balancer. */
+    public KafkaListener(
+            Vertx vertx,
+            ListenerConfig config,
+            ApiRegistry apis,
+            ListenerDependencies deps,
+            Optional<Routing> routing) {
+        this.routed = routing.map(Routed::new).orElse(null);
         this.vertx = vertx;
         this.config = config;
         this.apis = apis;
@@ -49,13 +65,14 @@ public final class KafkaListener {
     public Future<Integer> listen() {
         int port = config.port() == 0 ? FREE_PORT.decrementAndGet() : config.port();
         AtomicInteger bound = new AtomicInteger();
-        return vertx.deployVerticle(
+        Future<?> keys = routed == null ? Future.succeededFuture() : routed.use(config.tls());
+        return keys.compose(loaded -> vertx.deployVerticle(
                         () -> {
-                            ListenerVerticle loop = new ListenerVerticle(config, port, apis, deps, bound::set);
+                            ListenerVerticle loop = new ListenerVerticle(config, port, apis, deps, routed, bound::set);
                             loops.add(loop);
                             return loop;
                         },
-                        new DeploymentOptions().setInstances(config.loops()))
+                        new DeploymentOptions().setInstances(config.loops())))
                 .map(id -> {
                     deploymentId = id;
                     return bound.get();
@@ -67,8 +84,27 @@ public final class KafkaListener {
      * enough.
      */
     public void renew(ServerTls tls) {
-        loops.stream().findFirst().ifPresent(loop -> loop.renew(tls)
+        loops.stream().findFirst().ifPresent(loop -> (routed == null ? loop.renew(tls) : routed.use(Optional.of(tls)))
                 .onFailure(failure -> LOG.error("listener={} keeps its current certificates", config.name(), failure)));
+    }
+
+    /**
+     * Serves a client that another node relays. Call this on the stream's event loop, before it reads again.
+     *
+     * @throws IllegalArgumentException if the two nodes disagree about the listener
+     */
+    public void adopt(Channel stream, RelayHeader header) {
+        if (routed == null
+                || routed.routing.shared().isEmpty()
+                || header.nodeId() != routed.routing.network().nodeId()
+                || header.encrypted() != config.tls().isPresent()) {
+            throw new IllegalArgumentException("this node has no shared listener that fits " + header);
+        }
+        if (deploymentId == null) {
+            Channels.close(stream);
+        } else {
+            routed.nextRelayLoop().adopt(stream, header);
+        }
     }
 
     /**
@@ -82,5 +118,47 @@ public final class KafkaListener {
                 ? Future.succeededFuture()
                 : Future.join(loops.stream().map(ListenerVerticle::drain).toList())
                         .transform(drained -> vertx.undeploy(id));
+    }
+
+    private final class Routed implements RoutingLoop.Listener {
+
+        private final Routing routing;
+        private final AtomicInteger turn = new AtomicInteger();
+        private volatile @Nullable Supplier<SslHandler> handlers;
+
+        Routed(Routing routing) {
+            this.routing = routing;
+        }
+
+        Future<?> use(Optional<ServerTls> tls) {
+            try {
+                handlers = tls.isPresent() ? tls.get().handlers(vertx) : null;
+                return Future.succeededFuture();
+            } catch (Exception e) {
+                return Future.failedFuture(e);
+            }
+        }
+
+        @Override
+        public Routing routing() {
+            return routing;
+        }
+
+        @Override
+        public @Nullable SslHandler newTlsHandler() {
+            Supplier<SslHandler> current = handlers;
+            return current == null ? null : current.get();
+        }
+
+        /** Avoids the cluster port's event loop, unless the listener has no other. */
+        @Override
+        public RoutingLoop nextRelayLoop() {
+            List<RoutingLoop> all =
+                    loops.stream().flatMap(loop -> loop.routing().stream()).toList();
+            List<RoutingLoop> others =
+                    all.stream().filter(loop -> !loop.isClusterLoop()).toList();
+            List<RoutingLoop> choice = others.isEmpty() ? all : others;
+            return choice.get(Math.floorMod(turn.getAndIncrement(), choice.size()));
+        }
     }
 }

@@ -30,6 +30,18 @@ public interface ListenerMetrics {
     /** A handler failed instead of returning a response. */
     default void requestFailed(ApiKeys api) {}
 
+    /** This node has begun to relay a connection. */
+    default void relayOpened() {}
+
+    /** A relayed connection was closed. */
+    default void relayClosed() {}
+
+    /** A connection was closed because its target node could not be reached. */
+    default void relayFailed() {}
+
+    /** Bytes were relayed from a client or to it. */
+    default void relayed(boolean fromClient, int bytes) {}
+
     /** Returns metrics that ignore all events. */
     static ListenerMetrics none() {
         return new ListenerMetrics() {};

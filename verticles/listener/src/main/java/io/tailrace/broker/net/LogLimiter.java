@@ -5,22 +5,28 @@ package io.tailrace.broker.net;
  * Limits log lines per second and counts the suppressed ones, so that invalid traffic cannot fill a disk. Not
  * thread-safe.
  */
-final class LogLimiter {
+public final class LogLimiter {
 
     private static final long WINDOW_MS = 1000;
 
     private final int perWindow;
+    private final long lengthMs;
     private long windowMs = Long.MIN_VALUE;
     private int used;
     private long suppressed;
 
-    LogLimiter(int perWindow) {
+    public LogLimiter(int perSecond) {
+        this(perSecond, WINDOW_MS);
+    }
+
+    LogLimiter(int perWindow, long lengthMs) {
         this.perWindow = perWindow;
+        this.lengthMs = lengthMs;
     }
 
     /** Returns true if a line may be logged now. */
-    boolean allows(long nowMs) {
-        if (windowMs == Long.MIN_VALUE || nowMs - windowMs >= WINDOW_MS) {
+    public boolean allows(long nowMs) {
+        if (windowMs == Long.MIN_VALUE || nowMs - windowMs >= lengthMs) {
             windowMs = nowMs;
             used = 0;
         }

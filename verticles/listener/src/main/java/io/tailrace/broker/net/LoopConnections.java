@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.net;
 
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.tailrace.protocol.time.SteadyClock;
@@ -60,19 +61,31 @@ final class LoopConnections {
      * @param last the pipeline handler before which the Kafka handler is inserted
      */
     void take(ChannelHandlerContext last) {
-        InetSocketAddress remote = (InetSocketAddress) last.channel().remoteAddress();
-        long waitMs = draining != null || remote == null
-                ? ConnectionAdmission.REFUSED
-                : services.admit(last.channel(), remote);
+        InetSocketAddress remote = ProxyHeader.client(last.channel());
+        long waitMs = remote == null ? ConnectionAdmission.REFUSED : admit(last.channel(), remote);
         if (remote == null || waitMs == ConnectionAdmission.REFUSED) {
             ChannelFuture unused = last.close(); // bypasses Vert.x, which would wait for a close frame
             return;
         }
-        ClientConnection connection = new ClientConnection(context, services, remote, this::onClosed);
+        serve(last, remote, services).waitForTurn(waitMs);
+    }
+
+    /** See {@link ConnectionServices#admit}. A listener that is closing refuses every connection. */
+    long admit(Channel channel, InetSocketAddress remote) {
+        return isDraining() ? ConnectionAdmission.REFUSED : services.admit(channel, remote);
+    }
+
+    boolean isDraining() {
+        return draining != null;
+    }
+
+    /** Serves a connection that has been admitted. */
+    ClientConnection serve(ChannelHandlerContext last, InetSocketAddress remote, ConnectionServices own) {
+        ClientConnection connection = new ClientConnection(context, own, remote, this::onClosed);
         connections.add(connection);
         context.runOnContext(taken -> updateSweepTimer());
         last.pipeline().addBefore(last.name(), "kafka", connection);
-        connection.waitForTurn(waitMs);
+        return connection;
     }
 
     /** Completes when all connections are closed or the drain timeout has expired. Thread-safe. */

@@ -25,13 +25,17 @@ record OpenConnection(
         FrameIntake intake =
                 new FrameIntake(FrameAssembler.POOL, services.deps().memory().frames());
         if (isBare) {
-            channel.channel().config().setRecvByteBufAllocator(new FrameReads(intake::target));
+            FrameReads.guide(channel.channel(), intake::target);
         } else if (ssl != null) {
             channel.pipeline().addBefore(channel.name(), "chunks", new ChunkedWriteHandler());
         }
+        // The TLS of a relayed plaintext client is that of the relaying node, whose certificate must not become a
+        // principal.
+        boolean isNodeTls = channel.channel().hasAttr(Channels.ADOPTED)
+                && services.config().tls().isEmpty();
         ConnectionAuthenticator authenticator = services.deps()
                 .authenticators()
-                .open(remote, ssl == null ? null : ssl.engine().getSession());
+                .open(remote, ssl == null || isNodeTls ? null : ssl.engine().getSession());
         InetSocketAddress dialled = (InetSocketAddress) channel.channel().localAddress();
         return new OpenConnection(
                 channel,

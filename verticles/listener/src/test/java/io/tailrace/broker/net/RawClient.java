@@ -31,9 +31,18 @@ public final class RawClient implements AutoCloseable {
     }
 
     RawClient(Socket socket, int port) throws IOException {
-        this.socket = socket;
+        this(connect(socket, port));
+    }
+
+    private static Socket connect(Socket socket, int port) throws IOException {
         socket.setReceiveBufferSize(64 * 1024);
         socket.connect(new java.net.InetSocketAddress("127.0.0.1", port), PATIENCE_MS);
+        return socket;
+    }
+
+    /** Uses a socket that is connected. */
+    public RawClient(Socket socket) throws IOException {
+        this.socket = socket;
         socket.setTcpNoDelay(true);
         socket.setSoTimeout(PATIENCE_MS);
         out = socket.getOutputStream();

@@ -28,6 +28,11 @@ public final class ListenerMeters implements ListenerMetrics {
     private final Counter opened;
     private final Counter refused;
     private final Counter broken;
+    private final AtomicLong relays = new AtomicLong();
+    private final Counter relaysOpened;
+    private final Counter relaysFailed;
+    private final Counter relayedIn;
+    private final Counter relayedOut;
     private final LongAdder requests = new LongAdder();
     private final LongAdder bytesIn = new LongAdder();
     private final LongAdder bytesOut = new LongAdder();
@@ -47,7 +52,25 @@ public final class ListenerMeters implements ListenerMetrics {
         opened = counter(registry, "opened", "Kafka connections taken");
         refused = counter(registry, "refused", "Kafka connections turned away");
         broken = counter(registry, "broken", "Kafka connections closed for what the client did");
+        Gauge.builder("tailrace.relay.connections", relays, AtomicLong::get)
+                .description("Kafka connections that this node relays to another")
+                .register(registry);
+        relaysOpened = Counter.builder("tailrace.relay.connections.opened")
+                .description("Kafka connections relayed to another node")
+                .register(registry);
+        relaysFailed = Counter.builder("tailrace.relay.connections.failed")
+                .description("Kafka connections closed because their node could not be reached")
+                .register(registry);
+        relayedIn = relayedBytes(registry, "in");
+        relayedOut = relayedBytes(registry, "out");
         this.registry = registry;
+    }
+
+    private static Counter relayedBytes(MeterRegistry registry, String direction) {
+        return Counter.builder("tailrace.relay.bytes")
+                .description("Bytes relayed from clients (in) and to clients (out)")
+                .tag("direction", direction)
+                .register(registry);
     }
 
     private Api of(ApiKeys key) {
@@ -139,6 +162,27 @@ public final class ListenerMeters implements ListenerMetrics {
     @Override
     public void requestFailed(ApiKeys api) {
         of(api).failures.increment();
+    }
+
+    @Override
+    public void relayOpened() {
+        relays.incrementAndGet();
+        relaysOpened.increment();
+    }
+
+    @Override
+    public void relayClosed() {
+        relays.decrementAndGet();
+    }
+
+    @Override
+    public void relayFailed() {
+        relaysFailed.increment();
+    }
+
+    @Override
+    public void relayed(boolean fromClient, int bytes) {
+        (fromClient ? relayedIn : relayedOut).increment(bytes);
     }
 
     /** Returns the totals for the console's charts. */

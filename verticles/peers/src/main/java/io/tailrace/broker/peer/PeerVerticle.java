@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +51,9 @@ public final class PeerVerticle extends VerticleBase {
     /** The request kind that turns a connection into a replication stream. */
     public static final int REPLICA = 12;
 
+    /** The request kind that turns a connection into the stream of one relayed client. */
+    public static final int RELAY = 13;
+
     /** The size of a response header: correlation id and status. */
     static final int ANSWER_HEAD_BYTES = 9;
 
@@ -67,7 +71,7 @@ public final class PeerVerticle extends VerticleBase {
     private final PeerSecret secret;
     private final NodeTls tls;
     private final Map<Integer, Function<Buffer, Future<Buffer>>> served = new ConcurrentHashMap<>();
-    private final Map<Integer, Consumer<NetSocket>> streams = new ConcurrentHashMap<>();
+    private final Map<Integer, BiConsumer<NetSocket, Buffer>> streams = new ConcurrentHashMap<>();
     private final Map<PeerAddress, Link> links = new HashMap<>();
     private @Nullable NetServer server;
     private volatile @Nullable NetClient client;
@@ -110,6 +114,11 @@ public final class PeerVerticle extends VerticleBase {
      * @param taker called on an event loop; it owns the connection from then on
      */
     public void serveStreams(int kind, Consumer<NetSocket> taker) {
+        serveStreams(kind, (socket, request) -> taker.accept(socket));
+    }
+
+    /** Like {@link #serveStreams(int, Consumer)}, but the receiver also gets the bytes of the request. */
+    public void serveStreams(int kind, BiConsumer<NetSocket, Buffer> taker) {
         streams.put(kind, taker);
     }
 
@@ -195,10 +204,24 @@ public final class PeerVerticle extends VerticleBase {
      * @return the connection, on the caller's event loop; the caller sends first. The future fails on a timeout
      */
     public Future<NetSocket> open(PeerAddress to, int kind, RecvByteBufAllocator reads, long timeoutMs) {
+        return open(to, kind, Buffer.buffer(), reads, timeoutMs);
+    }
+
+    /** Opens a stream, and passes {@code request} to its receiver. */
+    public Future<NetSocket> open(
+            PeerAddress to, int kind, Buffer request, RecvByteBufAllocator reads, long timeoutMs) {
         NetClient dialler = client;
         return dialler == null
                 ? Future.failedFuture("this node is starting itself")
-                : StreamDial.open(vertx, dialler, secret, tls, to, kind, reads, timeoutMs);
+                : StreamDial.open(
+                        vertx,
+                        dialler,
+                        secret,
+                        tls,
+                        to,
+                        Buffer.buffer().appendByte((byte) kind).appendBuffer(request),
+                        reads,
+                        timeoutMs);
     }
 
     /**
@@ -224,10 +247,10 @@ public final class PeerVerticle extends VerticleBase {
         }
         Buffer correlation = request.getBuffer(0, 8);
         int kind = request.getUnsignedByte(8);
-        Consumer<NetSocket> taker = streams.get(kind);
+        BiConsumer<NetSocket, Buffer> taker = streams.get(kind);
         if (taker != null) {
             send(socket, correlation, Buffer.buffer().appendByte((byte) 0));
-            taker.accept(socket);
+            taker.accept(socket, request.getBuffer(ANSWER_HEAD_BYTES, request.length()));
             return;
         }
         Function<Buffer, Future<Buffer>> handler = served.get(kind);

@@ -25,7 +25,7 @@ final class StreamDial {
     private final PeerSecret secret;
     private final NodeTls tls;
     private final PeerAddress to;
-    private final int kind;
+    private final Buffer request;
     private final RecvByteBufAllocator reads;
     private final Promise<NetSocket> made;
     private @Nullable NetSocket socket;
@@ -36,18 +36,19 @@ final class StreamDial {
             PeerSecret secret,
             NodeTls tls,
             PeerAddress to,
-            int kind,
+            Buffer request,
             RecvByteBufAllocator reads,
             Promise<NetSocket> made) {
         this.secret = secret;
         this.tls = tls;
         this.to = to;
-        this.kind = kind;
+        this.request = request;
         this.reads = reads;
         this.made = made;
     }
 
     /**
+     * @param request the kind of stream, and the bytes for its receiver
      * @param reads allocates the connection's read buffers
      * @return the connection, on the caller's event loop; the future fails on a timeout
      */
@@ -57,12 +58,12 @@ final class StreamDial {
             PeerSecret secret,
             NodeTls tls,
             PeerAddress to,
-            int kind,
+            Buffer request,
             RecvByteBufAllocator reads,
             long timeoutMs) {
         ContextInternal context = (ContextInternal) vertx.getOrCreateContext();
         Promise<NetSocket> made = context.promise();
-        StreamDial dial = new StreamDial(secret, tls, to, kind, reads, made);
+        StreamDial dial = new StreamDial(secret, tls, to, request, reads, made);
         // On the event loop: the other side sends first, and its greeting would be lost before a handler is set.
         context.runOnContext(any ->
                 client.connect(to.port(), to.host()).onSuccess(dial::connected).onFailure(dial::fail));
@@ -105,7 +106,7 @@ final class StreamDial {
         introduction = null;
         if (frames != null && socket != null) {
             frames.trusted();
-            PeerVerticle.send(socket, Buffer.buffer().appendLong(0).appendByte((byte) kind));
+            PeerVerticle.send(socket, Buffer.buffer().appendLong(0), request);
         }
     }
 

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.net;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.AttributeKey;
+
+/** Takes the channels of relayed connections from Vert.x, and moves them between event loops. */
+final class Channels {
+
+    /** Marks a stream that the cluster port has accepted. Its socket and its TLS session are another node's, not the client's. */
+    static final AttributeKey<Boolean> ADOPTED = AttributeKey.valueOf(Channels.class, "adopted");
+
+    /** Without this limit, a client that reads nothing would fill megabytes of kernel memory at each hop. */
+    private static final long MAX_UNSENT_BYTES = 128 * 1024;
+
+    private Channels() {}
+
+    /** Sets the options of a socket that carries relayed bytes. */
+    static void configure(Channel channel) {
+        if (!channel.isActive()) {
+            return;
+        }
+        channel.config().setOption(ChannelOption.SO_KEEPALIVE, true);
+        if (channel instanceof EpollSocketChannel socket) {
+            socket.config().setTcpNotSentLowAt(MAX_UNSENT_BYTES);
+        }
+        HangUpWatch.ignoreHangUp(channel);
+    }
+
+    /** Removes the handlers of a stream between nodes. Its TLS stays unless the client brings its own. */
+    static void strip(Channel stream, RelayHeader header) {
+        for (ChannelHandler handler : stream.pipeline().toMap().values()) {
+            if (header.encrypted() || !(handler instanceof SslHandler)) {
+                stream.pipeline().remove(handler);
+            }
+        }
+    }
+
+    /** Moves a paused channel, and runs {@code then} on the new loop. A channel that cannot move is closed before that. */
+    static void move(Channel channel, EventLoop loop, Runnable then) {
+        if (channel.eventLoop().equals(loop)) {
+            then.run();
+            return;
+        }
+        ChannelFuture unused = channel.deregister().addListener(deregistered -> {
+            ChannelFuture unusedToo = loop.register(channel).addListener(registered -> {
+                HangUpWatch.ignoreHangUp(channel); // a registration resets this
+                loop.execute(then);
+            });
+        });
+    }
+
+    static void close(Channel channel) {
+        ChannelFuture unused = channel.close();
+    }
+}
