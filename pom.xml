@@ -39,6 +39,7 @@
     <module>websocket-gateway/core</module>
     <module>websocket-gateway/pages</module>
     <module>websocket-gateway/admin</module>
+    <module>websocket-gateway/streams</module>
     <module>websocket-gateway/http-api</module>
     <module>websocket-gateway/console</module>
     <module>websocket-gateway</module>
@@ -199,6 +200,7 @@
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-gateway-pages</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-gateway-admin</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-gateway-console</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-gateway-streams</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-gateway-http-api</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-object-store</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-tiering</artifactId><version>${project.version}</version></dependency>

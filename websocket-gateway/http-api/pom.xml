@@ -18,6 +18,7 @@
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-gateway-core</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-gateway-pages</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-gateway-admin</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-gateway-streams</artifactId></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-web</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
   </dependencies>

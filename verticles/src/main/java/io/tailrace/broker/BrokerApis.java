@@ -35,6 +35,7 @@ import io.tailrace.broker.api.group.OffsetDeleteApi;
 import io.tailrace.broker.api.group.OffsetFetchApi;
 import io.tailrace.broker.api.group.SyncGroupApi;
 import io.tailrace.broker.api.produce.ProduceApi;
+import io.tailrace.broker.api.produce.StreamRequestsApi;
 import io.tailrace.broker.api.share.AlterShareGroupOffsetsApi;
 import io.tailrace.broker.api.share.DeleteShareGroupOffsetsApi;
 import io.tailrace.broker.api.share.DeleteShareGroupStateApi;
@@ -77,6 +78,7 @@ import io.tailrace.broker.bus.RackTraffic;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.controller.ControllerClient;
 import io.tailrace.broker.controller.NodeFeatures;
+import io.tailrace.broker.gateway.StreamCalls;
 import io.tailrace.broker.group.CoordinatorTopics;
 import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.group.MemberConnections;
@@ -149,6 +151,10 @@ final class BrokerApis {
         apis.add(new GetTelemetrySubscriptionsApi(view));
         apis.add(new PushTelemetryApi(view, metrics.clients()));
         resources.forEach(resource -> apis.replaceAll(api -> CommandConfigsApi.around(api, resource, authorizer)));
+        StreamCalls streams = new StreamCalls(vertx, nodeId, view);
+        apis.replaceAll(api -> api instanceof ProduceApi produce
+                ? new StreamRequestsApi(produce, streams::askOwnNode, authorizer)
+                : api);
         audit.ifPresent(log -> apis.replaceAll(log::watch));
         return ApiRegistry.of(
                 apis,

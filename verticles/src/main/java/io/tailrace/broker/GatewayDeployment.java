@@ -4,8 +4,11 @@ package io.tailrace.broker;
 import io.tailrace.broker.api.produce.SchemaValidation;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.HttpConfig;
+import io.tailrace.broker.gateway.StreamCalls;
 import io.tailrace.broker.gateway.ValidatedLogs;
+import io.tailrace.broker.metrics.GatewayMeters;
 import io.tailrace.broker.metrics.Scrape;
+import io.tailrace.broker.metrics.StreamMeters;
 import io.tailrace.broker.net.DescriptorReserve;
 import io.tailrace.broker.net.KafkaWebSockets;
 import io.tailrace.broker.nodes.NodeApis;
@@ -19,6 +22,7 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.admin.LagHistory;
 import io.tailrace.gateway.admin.NodeHistory;
 import io.tailrace.gateway.admin.Traffic;
+import io.tailrace.gateway.durable.DurableStreams;
 import io.tailrace.gateway.http.NotReadyException;
 import io.tailrace.gateway.kafka.KafkaApis;
 import io.tailrace.gateway.kafka.KafkaSockets;
@@ -31,12 +35,12 @@ import io.tailrace.gateway.presence.Signals;
 import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.session.Admission;
 import io.tailrace.gateway.stream.EndUsers;
-import io.tailrace.gateway.stream.GatewayMetrics;
 import io.tailrace.log.disk.RealDisk;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.ServerWebSocket;
+import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.net.ServerSSLOptions;
 import java.io.IOException;
 import java.util.List;
@@ -76,10 +80,10 @@ final class GatewayDeployment {
     }
 
     /** The parts that read logs in the background, and must stop before the shards. */
-    private record Followers(KeyIndexes keys, Revocations revocations) {
+    private record Followers(KeyIndexes keys, Revocations revocations, DurableStreams streams) {
         Future<Void> close() {
             revocations.close();
-            return keys.close();
+            return streams.close().eventually(keys::close);
         }
     }
 
@@ -100,7 +104,7 @@ final class GatewayDeployment {
             DiskSpace space,
             Supplier<Optional<String>> conflict,
             Supplier<List<String>> logProblems,
-            GatewayMetrics gateway) {
+            GatewayMeters gateway) {
         /** Blocks to check the disks. */
         List<String> problems(Revocations revocations) {
             return Stream.of(space.look(), logProblems.get(), revocations.problems())
@@ -132,7 +136,10 @@ final class GatewayDeployment {
                 config.storage().minFreeBytes());
         Visitor node = new Visitor(NodeApis.NODE, "", door.access());
         Revocations revocations = new Revocations(vertx, peers.logs(), metadata, peers.apis(), node);
-        followers.set(new Followers(keys, revocations));
+        LogShards logs = new ValidatedLogs(peers.logs(), metadata, new SchemaValidation(peers.registry()));
+        DurableStreams streams =
+                startStreams(logs, metadata, keys, telling.gateway().durableStreams());
+        followers.set(new Followers(keys, revocations, streams));
         int nodeId = config.node().id();
         EndUsers users = new EndUsers(
                 revocations,
@@ -140,7 +147,7 @@ final class GatewayDeployment {
                 new Signals(vertx, nodeId, metadata),
                 new Audience(vertx, nodeId, metadata));
         GatewayDependencies deps = new GatewayDependencies(
-                new ValidatedLogs(peers.logs(), metadata, new SchemaValidation(peers.registry())),
+                logs,
                 metadata,
                 door.access(),
                 peers.apis(),
@@ -149,6 +156,7 @@ final class GatewayDeployment {
                 GatewayVerticle.sessions(),
                 new TailReaders(config.node().shards()),
                 keys,
+                streams,
                 users,
                 (loop, context) -> kafkaLoop(kafka.open(loop, context)),
                 new HttpNewcomers(DescriptorReserve.ofThisProcess()),
@@ -177,6 +185,19 @@ final class GatewayDeployment {
                     return OptionalInt.of(bound.get());
                 })
                 .recover(failure -> withoutIt(http, failure));
+    }
+
+    /** Serves the streams that this node leads, also to other nodes, and also if it has no HTTP port. */
+    private DurableStreams startStreams(LogShards logs, MetadataView metadata, KeyIndexes keys, StreamMeters meters) {
+        int nodeId = config.node().id();
+        StreamCalls calls = new StreamCalls(vertx, nodeId, metadata);
+        DurableStreams streams = new DurableStreams(
+                vertx,
+                new DurableStreams.Dependencies(
+                        nodeId, metadata, logs, keys, calls, config.topics().autoCreate(), meters::replied));
+        meters.watch(streams::waitingReads, streams::cacheBytes);
+        ((VertxInternal) vertx).createEventLoopContext().runOnContext(here -> calls.serve(streams));
+        return streams;
     }
 
     /** Shows this certificate in handshakes from now on, if the port encrypts. One socket serves all loops. */

@@ -7,6 +7,7 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.admin.LagHistory;
 import io.tailrace.gateway.admin.NodeHistory;
 import io.tailrace.gateway.admin.Traffic;
+import io.tailrace.gateway.durable.DurableStreams;
 import io.tailrace.gateway.kafka.KafkaApis;
 import io.tailrace.gateway.kafka.KafkaSockets;
 import io.tailrace.gateway.log.KeyIndexes;
@@ -40,6 +41,7 @@ public record GatewayDependencies(
         PublishSessions sessions,
         TailReaders tails,
         KeyIndexes keys,
+        DurableStreams streams,
         EndUsers users,
         KafkaSockets kafka,
         Handler<HttpConnection> newcomers,

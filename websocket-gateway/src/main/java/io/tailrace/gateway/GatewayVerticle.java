@@ -103,6 +103,7 @@ public final class GatewayVerticle extends VerticleBase {
                 deps.telling().scrape(),
                 deps.telling().troubles(),
                 deps.sessions(),
+                deps.streams(),
                 deps.kafka().open(vertx, context),
                 deps.newcomers());
         Listener made = new Listener(vertx, config.host(), rules, deps.metadata(), served);

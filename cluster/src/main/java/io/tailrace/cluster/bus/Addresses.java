@@ -21,10 +21,11 @@ public final class Addresses {
 
     private static final String BACKUP = "backup.";
     private static final String REPLICAS = "replicas.";
+    private static final String STREAMS = "streams.";
 
     /** The prefixes of all clustered addresses. The node id follows the prefix. */
     private static final List<String> CLUSTERED =
-            List.of(CONTROLLER, GATEWAY, PRESENCE, SIGNALS, AUDIENCE, SCHEMAS, BACKUP, REPLICAS);
+            List.of(CONTROLLER, GATEWAY, PRESENCE, SIGNALS, AUDIENCE, SCHEMAS, BACKUP, REPLICAS, STREAMS);
 
     private Addresses() {}
 
@@ -109,6 +110,11 @@ public final class Addresses {
     /** Returns the clustered address that takes {@link CompareLogs}. Earlier releases do not listen there. */
     public static String replicas(int node) {
         return REPLICAS + node;
+    }
+
+    /** Returns the cluster-wide address at which a node serves durable streams. Earlier releases do not listen there. */
+    public static String streams(int node) {
+        return STREAMS + node;
     }
 
     /** Returns the cluster-wide address for controller requests, which the node serves while it is the controller. */

@@ -49,6 +49,8 @@ public record Append(Origin origin, short acks, long deadlineMs, List<Part> part
          * a retry may group the same records into different batches.
          */
         GATEWAY,
+        /** The machine that orders the writes of a topic of durable streams. Its batches are validated like the gateway's. */
+        STREAMS,
         /** A coordinator of this cluster: control batches and internal topics are allowed. */
         COORDINATOR,
         /**

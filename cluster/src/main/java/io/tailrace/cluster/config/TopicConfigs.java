@@ -17,6 +17,7 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.cluster.metadata.LeaderRacks;
+import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.log.LogConfig;
 import io.tailrace.log.TopicSettings;
 import java.util.HashMap;
@@ -186,6 +187,12 @@ public final class TopicConfigs {
                         false,
                         null,
                         "Has no effect: all in-sync replicas sync a batch before it is committed.")
+                .defineInternal(
+                        StreamTopics.KEY,
+                        BOOLEAN,
+                        false,
+                        null,
+                        "Whether each key is a durable stream. The topic then accepts no other writes, and no more partitions.")
                 .defineInternal(
                         WantedReplicas.KEY,
                         STRING,

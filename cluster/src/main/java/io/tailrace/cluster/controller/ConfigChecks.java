@@ -11,6 +11,7 @@ import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.RemoteImage;
+import io.tailrace.cluster.metadata.StreamTopics;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.internals.Topic;
@@ -30,6 +31,10 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
         Outcome racks = checkLeaderRacks(target, overrides, image);
         if (!racks.isOk()) {
             return racks;
+        }
+        Outcome streams = checkStreams(target, overrides, image);
+        if (!streams.isOk()) {
+            return streams;
         }
         Outcome lateSyncs = checkLateSyncs(target, overrides, image);
         return lateSyncs.isOk() ? checkRemoteStorage(target, overrides, image) : lateSyncs;
@@ -55,6 +60,17 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
         return nodes.isOk()
                 ? nodes
                 : Outcome.refused(Errors.INVALID_CONFIG, LeaderRacks.KEY + " cannot be set. " + nodes.message());
+    }
+
+    private Outcome checkStreams(ConfigTarget topic, Map<String, String> overrides, ClusterImage image) {
+        if (!StreamTopics.isEnabled(overrides) || StreamTopics.isEnabled(image.configs(topic))) {
+            return Outcome.ok();
+        }
+        if (isInternal(topic)) {
+            return refused(StreamTopics.KEY, "The topic " + topic.name() + " is internal.");
+        }
+        Outcome nodes = features.checkNodes(StreamTopics.FEATURE, image);
+        return nodes.isOk() ? nodes : refused(StreamTopics.KEY, nodes.message());
     }
 
     private Outcome checkLateSyncs(ConfigTarget topic, Map<String, String> overrides, ClusterImage image) {

@@ -16,6 +16,7 @@ import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.MetadataRecord.PartitionsAdded;
 import io.tailrace.cluster.metadata.MetadataRecord.TopicDeleted;
 import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -114,6 +115,12 @@ final class TopicChanges {
                     Errors.INVALID_PARTITIONS,
                     "Topic '" + topic.name() + "' has " + current + " partitions; " + more.totalCount()
                             + " would be no increase.");
+        }
+        if (StreamTopics.isEnabled(topic.configs())) {
+            return Outcome.refused(
+                    Errors.INVALID_PARTITIONS,
+                    "Topic '" + topic.name() + "' has " + StreamTopics.KEY
+                            + "=true; more partitions would separate its streams from their records.");
         }
         int added = more.totalCount() - current;
         int factor = topic.partitions().get(0).replicas().size();

@@ -131,6 +131,10 @@ final class TokenRulesIT {
         put(rules, READ_SOME, "POST", "/v1/topics/:topic/search");
         put(rules, READ_KEY, "GET,HEAD", "/v1/topics/:topic/value /v1/topics/:topic/presence");
         put(rules, WRITE_KEY, "POST", "/v1/topics/:topic/records");
+        put(rules, READ_SOME, "GET,HEAD", "/v1/topics/:topic/streams");
+        put(rules, READ_KEY, "GET,HEAD", "/v1/topics/:topic/streams/");
+        put(rules, WRITE_KEY, "PUT,POST,DELETE", "/v1/topics/:topic/streams/");
+        put(rules, Set.of(Kind.UNLIMITED), "GET,HEAD,PUT,POST,DELETE", "/v1/stream/"); // of the topic "streams"
         put(rules, NONE, "POST", "/v1/tokens /v1/tokens/key /v1/tokens/revoke");
         put(rules, NONE, "GET,HEAD", "/metrics");
         return rules;
@@ -167,7 +171,8 @@ final class TokenRulesIT {
 
         Map<String, Set<Kind>> admitted = new HashMap<>();
         for (String route : routes) {
-            String request = route.replace(":topic", "news").replaceAll(":\\w+", "1") + "?key=k";
+            String request =
+                    route.replace(":topic", "news").replaceAll(":\\w+", "1").replaceAll("streams?/$", "$0k") + "?key=k";
             admitted.put(route, admitted(request, route.endsWith("/records") ? "{'key':'k','value':'v'}" : "{}"));
         }
         assertSameRules(admitted, rules);

@@ -37,7 +37,7 @@ final class WallClockTest {
             CleanerVerticle.java GroupLag.java KeyIndexes.java LedPartition.java ListTransactionsApi.java LogWriter.java
             Moment.java RestoreCommand.java ShareServices.java Start.java TopicReader.java TopicRestore.java""",
             "passes both clocks to a machine, which keeps them apart",
-            "HostedCoordinator.java PartitionLogVerticle.java",
+            "HostedCoordinator.java PartitionLogVerticle.java StreamHost.java",
             "issues or checks a token or certificate, whose validity is a date",
             """
             CreateDelegationTokenApi.java DescribeDelegationTokenApi.java EventStream.java ExpireDelegationTokenApi.java

@@ -10,6 +10,7 @@ import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.RemoteImage;
+import io.tailrace.cluster.metadata.StreamTopics;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SortedMap;
@@ -58,6 +59,7 @@ public final class NodeFeatures {
         all.put(ImportState.FEATURE, new FeatureLevels((short) 0, ImportState.SEALED_LOGINS, (short) 0));
         all.put(ImportState.MARKS_FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         all.put(LateSyncs.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
+        all.put(StreamTopics.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         all.put(LeaderRacks.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         if (!stores) {
             all.put(ScalingNodes.STORAGE, new FeatureLevels((short) 0, (short) 0, (short) 0));

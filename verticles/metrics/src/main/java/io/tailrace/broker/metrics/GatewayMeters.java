@@ -23,8 +23,10 @@ public final class GatewayMeters implements GatewayMetrics {
     private final Counter starved;
     private final Counter published;
     private final Counter refused;
+    private final StreamMeters durableStreams;
 
     public GatewayMeters(MeterRegistry registry) {
+        durableStreams = new StreamMeters(registry);
         gauge(registry, "sockets", sockets, "WebSockets that are open");
         gauge(registry, "streams", streams, "Streams of server-sent events that are open");
         gauge(registry, "subscriptions", subscriptions, "Subscriptions of WebSockets and streams");
@@ -40,6 +42,10 @@ public final class GatewayMeters implements GatewayMetrics {
         starved = counter(registry, "starved", "Times that a delivery used up a subscription's credit");
         published = counter(registry, "published.records", "Records written for browsers");
         refused = counter(registry, "refused.records", "Records that were not written for browsers");
+    }
+
+    public StreamMeters durableStreams() {
+        return durableStreams;
     }
 
     private static void gauge(MeterRegistry registry, String name, AtomicLong value, String description) {

@@ -7,6 +7,7 @@ import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.cluster.replication.FollowerReplica;
 import io.tailrace.cluster.replication.HighWatermark;
@@ -75,6 +76,7 @@ final class HostedPartition {
     private boolean hasNewLog;
     private boolean recopying;
     private boolean mirrored;
+    private boolean hasStreams;
     private boolean wasInSync;
 
     private final int nodeId;
@@ -112,6 +114,7 @@ final class HostedPartition {
         this.log = log;
         this.topic = topic;
         this.mirrored = ImportState.follows(topic);
+        this.hasStreams = StreamTopics.isEnabled(topic.configs());
         this.nodeId = nodeId;
         this.recopying = recopying;
         this.highWatermark = new HighWatermark(log.logStartOffset());
@@ -210,6 +213,7 @@ final class HostedPartition {
     void topic(TopicImage image) {
         topic = image;
         mirrored = ImportState.follows(image);
+        hasStreams = StreamTopics.isEnabled(image.configs());
     }
 
     /** Returns true if this replica has led, or has been in a leader's ISR, since it was opened. */
@@ -219,6 +223,11 @@ final class HostedPartition {
 
     void markInSync() {
         wasInSync = true;
+    }
+
+    /** Returns true if the topic's keys are durable streams; see {@link StreamTopics}. */
+    boolean hasStreams() {
+        return hasStreams;
     }
 
     /** Returns true if the partition mirrors another cluster; see {@link MirroredLogs}. */

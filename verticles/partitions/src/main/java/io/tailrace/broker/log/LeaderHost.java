@@ -4,6 +4,7 @@ package io.tailrace.broker.log;
 import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.cluster.bus.Append;
+import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.replication.LeaderEffect;
 import io.tailrace.cluster.replication.LeaderEvent;
 import io.tailrace.cluster.replication.ReplicaWindows;
@@ -29,6 +30,10 @@ import org.jspecify.annotations.Nullable;
  * requires.
  */
 final class LeaderHost {
+
+    private static final Append.Result ONLY_STREAMS = Append.Result.refused(
+            Errors.INVALID_RECORD,
+            "The topic has " + StreamTopics.KEY + "=true, so it accepts only appends to its streams.");
 
     private record Step(HostedPartition partition, LeaderEvent<Ticket> event) {}
 
@@ -153,6 +158,11 @@ final class LeaderHost {
                 return;
             }
         }
+        if (partition.hasStreams()
+                && (request.origin() == Append.Origin.CLIENT || request.origin() == Append.Origin.GATEWAY)) {
+            refuse(ticket, ONLY_STREAMS, nowMs);
+            return;
+        }
         int bytes = part.records().remaining();
         AppendOrigin origin = origin(request);
         AppendResult result;
@@ -209,7 +219,7 @@ final class LeaderHost {
     private static AppendOrigin origin(Append request) {
         return switch (request.origin()) {
             case CLIENT -> AppendOrigin.CLIENT;
-            case GATEWAY -> AppendOrigin.GATEWAY;
+            case GATEWAY, STREAMS -> AppendOrigin.GATEWAY;
             case COORDINATOR -> AppendOrigin.COORDINATOR;
             case MIRROR -> AppendOrigin.REPLICATION;
         };

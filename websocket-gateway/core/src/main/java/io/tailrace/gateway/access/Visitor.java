@@ -28,7 +28,7 @@ public record Visitor(
 
     public static final long FOREVER = Long.MAX_VALUE;
 
-    private static final String SENDER_HEADER = "tailrace.sender";
+    public static final String SENDER_HEADER = "tailrace.sender";
 
     /** Creates the identity of a client that has not chosen a name for itself. */
     public Visitor(KafkaPrincipal principal, String host, Access access, Optional<Token> token, long untilMs) {

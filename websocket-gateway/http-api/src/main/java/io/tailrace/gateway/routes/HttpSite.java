@@ -3,6 +3,7 @@ package io.tailrace.gateway.routes;
 
 import io.tailrace.gateway.access.Access;
 import io.tailrace.gateway.admin.AdminRoutes;
+import io.tailrace.gateway.durable.StreamRoutes;
 import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.http.OriginPolicy;
 import io.tailrace.gateway.http.Refusals;
@@ -37,6 +38,7 @@ import java.util.Set;
  *  /v1/topics/:topic/search        {@link SearchResource}
  *  /v1/topics/:topic/value         {@link ValueResource}
  *  /v1/topics/:topic/presence      {@link PresenceResource}
+ *  /v1/topics/:topic/streams/...   {@link StreamRoutes}, also at /v1/stream/...
  *  /v1/tokens                      {@link TokensResource}
  *  /rest/api/producerMsg           {@link RecordsResource}, in development only
  *  /v1/admin/...                   {@link AdminResource}; not for bearers of tokens
@@ -62,6 +64,7 @@ public final class HttpSite {
         new HealthResource(shared, served.troubles()).mount(router);
         served.assets().mountForPages(router);
         SubProtocol.paths().forEach(path -> router.route(path).handler(HttpSite::needsUpgrade));
+        router.route().handler(ctx -> StreamRoutes.preflight(ctx, rules.origins()));
         router.route().handler(ctx -> pass(ctx, rules.origins().refusal(ctx.request())));
         mountCors(router, rules.origins());
         for (String path : List.of(AdminRoutes.PREFIX + "*", MetricsResource.PATH)) {
@@ -77,6 +80,7 @@ public final class HttpSite {
         new SearchResource(shared).mount(router);
         new ValueResource(shared).mount(router);
         new PresenceResource(shared).mount(router);
+        new StreamRoutes(shared, served.streams()).mount(router);
         new TokensResource(rules.access(), shared.loop().users().revocations()).mount(router);
         new AdminResource(shared, served.admin()).mount(router);
         new MetricsResource(shared, served.scrape()).mount(router);

@@ -2,6 +2,7 @@
 package io.tailrace.gateway.routes;
 
 import io.tailrace.gateway.admin.AdminRoutes;
+import io.tailrace.gateway.durable.DurableStreams;
 import io.tailrace.gateway.kafka.KafkaSockets;
 import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.session.PublishSessions;
@@ -21,5 +22,6 @@ public record Served(
         Supplier<Future<String>> scrape,
         Supplier<Future<List<String>>> troubles,
         PublishSessions sessions,
+        DurableStreams streams,
         KafkaSockets.Loop kafka,
         Handler<HttpConnection> newcomers) {}

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.protocol.streams;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tailrace.protocol.streams.StreamRequest.Producer;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Encodes requests and replies as their components in order. A number is a zigzag varint, and bytes, text and lists begin
+ * with their length. Later releases only add components at the end, which a reader ignores.
+ *
+ * <p>On the Kafka port, a request is the tagged field {@link #TAG} of a Produce request without topics, and the reply is
+ * the same field of the response. So a broker that does not know the tag writes nothing.
+ */
+public final class StreamWire {
+
+    /** Far above the tags that Kafka assigns, which count from 0. */
+    public static final int TAG = 0x5452;
+
+    public static final int MAX_MESSAGES = 10_000;
+
+    private StreamWire() {}
+
+    public static byte[] encode(StreamRequest request) {
+        return new Writer()
+                .text(request.operation().name())
+                .text(request.topic())
+                .text(request.name())
+                .text(request.offset())
+                .number(request.waitMs())
+                .settings(request.settings())
+                .messages(request.messages())
+                .flag(request.close())
+                .text(request.streamSeq())
+                .producer(request.producer())
+                .text(request.sender())
+                .toBytes();
+    }
+
+    public static byte[] encode(StreamReply reply) {
+        return new Writer()
+                .text(reply.status().name())
+                .text(reply.text())
+                .settings(reply.settings())
+                .text(reply.offset())
+                .flag(reply.upToDate())
+                .flag(reply.closed())
+                .messages(reply.messages())
+                .producer(reply.producer())
+                .toBytes();
+    }
+
+    /**
+     * Decodes a request.
+     *
+     * @throws IllegalArgumentException if the bytes are malformed
+     */
+    public static StreamRequest request(byte[] bytes) {
+        Reader in = new Reader(bytes);
+        return new StreamRequest(
+                StreamRequest.Operation.valueOf(in.text()),
+                in.text(),
+                in.text(),
+                in.text(),
+                (int) Math.max(0, Math.min(in.number(), Integer.MAX_VALUE)),
+                in.settings(),
+                in.messages(),
+                in.flag(),
+                in.text(),
+                in.producer(),
+                in.text());
+    }
+
+    /**
+     * Decodes a reply.
+     *
+     * @throws IllegalArgumentException if the bytes are malformed
+     */
+    public static StreamReply reply(byte[] bytes) {
+        Reader in = new Reader(bytes);
+        return new StreamReply(
+                StreamReply.Status.valueOf(in.text()),
+                in.text(),
+                in.settings(),
+                in.text(),
+                in.flag(),
+                in.flag(),
+                in.messages(),
+                in.producer());
+    }
+
+    /** Writes values in this encoding. */
+    public static final class Writer {
+
+        private final ByteArrayOutputStream out = new ByteArrayOutputStream(128);
+
+        public Writer number(long value) {
+            long rest = value << 1 ^ value >> 63;
+            for (; (rest & ~0x7FL) != 0; rest >>>= 7) {
+                out.write((int) (rest & 0x7F) | 0x80);
+            }
+            out.write((int) rest);
+            return this;
+        }
+
+        public Writer flag(boolean value) {
+            return number(value ? 1 : 0);
+        }
+
+        public Writer text(String value) {
+            return bytes(value.getBytes(UTF_8));
+        }
+
+        private Writer bytes(byte[] value) {
+            number(value.length).out.writeBytes(value);
+            return this;
+        }
+
+        public Writer settings(StreamSettings settings) {
+            return text(settings.contentType()).number(settings.ttlSeconds()).number(settings.expiresAtMs());
+        }
+
+        public Writer producer(Producer producer) {
+            return text(producer.id()).number(producer.epoch()).number(producer.seq());
+        }
+
+        private Writer producer(Optional<Producer> producer) {
+            flag(producer.isPresent());
+            return producer.isPresent() ? producer(producer.get()) : this;
+        }
+
+        private Writer messages(List<ByteBuffer> messages) {
+            number(messages.size());
+            for (ByteBuffer message : messages) {
+                byte[] copy = new byte[message.remaining()];
+                message.get(message.position(), copy);
+                bytes(copy);
+            }
+            return this;
+        }
+
+        public byte[] toBytes() {
+            return out.toByteArray();
+        }
+    }
+
+    /** Reads what a {@link Writer} has written. Its methods throw {@link IllegalArgumentException} for malformed bytes. */
+    public static final class Reader {
+
+        private final ByteBuffer in;
+
+        public Reader(byte[] bytes) {
+            this.in = ByteBuffer.wrap(bytes);
+        }
+
+        public long number() {
+            long value = 0;
+            for (int shift = 0; shift < Long.SIZE && in.hasRemaining(); shift += 7) {
+                byte next = in.get();
+                value |= (next & 0x7FL) << shift;
+                if (next >= 0) {
+                    return value >>> 1 ^ -(value & 1);
+                }
+            }
+            throw new IllegalArgumentException("a number is truncated or too long");
+        }
+
+        public boolean flag() {
+            return number() != 0;
+        }
+
+        /** Reads the length of bytes or of a list. */
+        public int length() {
+            long length = number();
+            if (length < 0 || length > in.remaining()) {
+                throw new IllegalArgumentException("the length " + length + " exceeds the remaining bytes");
+            }
+            return (int) length;
+        }
+
+        public String text() {
+            return new String(bytes(), UTF_8);
+        }
+
+        private byte[] bytes() {
+            byte[] value = new byte[length()];
+            in.get(value);
+            return value;
+        }
+
+        public StreamSettings settings() {
+            return new StreamSettings(text(), number(), number());
+        }
+
+        public Producer requiredProducer() {
+            return new Producer(text(), number(), number());
+        }
+
+        private Optional<Producer> producer() {
+            return flag() ? Optional.of(requiredProducer()) : Optional.empty();
+        }
+
+        private List<ByteBuffer> messages() {
+            int count = length();
+            if (count > MAX_MESSAGES) {
+                throw new IllegalArgumentException("there are more than " + MAX_MESSAGES + " messages");
+            }
+            List<ByteBuffer> messages = new ArrayList<>(count);
+            for (int i = 0; i < count; i++) {
+                messages.add(ByteBuffer.wrap(bytes()));
+            }
+            return messages;
+        }
+    }
+}

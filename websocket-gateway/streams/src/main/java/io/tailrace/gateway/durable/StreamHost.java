@@ -1,0 +1,293 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.durable;
+
+import io.tailrace.cluster.bus.Append;
+import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ImportState;
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.StreamTopics;
+import io.tailrace.gateway.durable.StreamMachine.Clocks;
+import io.tailrace.gateway.durable.StreamMachine.Effect;
+import io.tailrace.gateway.log.KeyIndexes;
+import io.tailrace.gateway.log.LogShards;
+import io.tailrace.protocol.streams.StreamReply;
+import io.tailrace.protocol.streams.StreamReply.Status;
+import io.tailrace.protocol.streams.StreamRequest;
+import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.internal.ContextInternal;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs a {@link StreamMachine} for each partition that this node leads, and carries out its effects. Confined to one event loop. */
+final class StreamHost {
+
+    private static final Logger LOG = LoggerFactory.getLogger(StreamHost.class);
+
+    static final long WRITE_TIMEOUT_MS = 15_000;
+
+    /** The limits for requests that have no reply yet. */
+    private static final int MAX_READS = 50_000;
+
+    private static final long MAX_WRITE_BYTES = Math.clamp(Runtime.getRuntime().maxMemory() / 32, 8 << 20, 64 << 20);
+    private static final int REQUEST_BYTES = 512;
+
+    /** The heap for the caches of all machines. */
+    private static final long CACHE_BYTES = Math.clamp(Runtime.getRuntime().maxMemory() / 32, 4 << 20, 32 << 20);
+
+    private static final long TICK_MS = 250;
+    private static final long SWEEP_MS = 10_000;
+    private static final long FIND_END_RETRY_MS = 50;
+    private static final short ACKS_ALL = -1;
+
+    private final ContextInternal context;
+    private final int nodeId;
+    private final MetadataView metadata;
+    private final LogShards logs;
+    private final KeyRecords records;
+    private final Map<PartitionKey, Led> partitions = new HashMap<>();
+    private volatile int reads;
+    private volatile long cacheBytes;
+    private long writeBytes;
+    private boolean isTicking;
+    private boolean isSweeping;
+    private boolean isClosed;
+
+    StreamHost(ContextInternal context, int nodeId, MetadataView metadata, LogShards logs, KeyIndexes indexes) {
+        this.context = context;
+        this.nodeId = nodeId;
+        this.metadata = metadata;
+        this.logs = logs;
+        this.records = new KeyRecords(context, logs, indexes);
+    }
+
+    static Clocks clocks() {
+        return new Clocks(SteadyClock.nowMs(), System.currentTimeMillis());
+    }
+
+    /** Returns the number of reads that wait here. Any thread may call it. */
+    int waitingReads() {
+        return reads;
+    }
+
+    /** Returns the recent size of the caches. Any thread may call it. */
+    long cacheBytes() {
+        return cacheBytes;
+    }
+
+    /** @param leaderEpoch the sender's; this node serves the request only if it leads the partition in that epoch */
+    Future<StreamReply> serve(PartitionKey partition, int leaderEpoch, StreamRequest request) {
+        if (!leads(metadata.image(), partition, leaderEpoch)) {
+            return refuse(Status.UNAVAILABLE, "the partition is changing its leader");
+        }
+        boolean isWrite = request.operation().isWrite();
+        long bytes = isWrite ? REQUEST_BYTES + StreamBatch.bytes(request) : 0;
+        if (isWrite ? writeBytes > MAX_WRITE_BYTES : reads >= MAX_READS) {
+            return refuse(
+                    Status.BUSY, "too many " + (isWrite ? "writes" : "readers") + " are waiting at node " + nodeId);
+        }
+        count(isWrite ? 0 : 1, bytes);
+        Promise<StreamReply> ticket = Promise.promise();
+        led(partition, leaderEpoch).step(machine -> machine.onRequest(ticket, request, clocks()));
+        return ticket.future().andThen(done -> count(isWrite ? 0 : -1, -bytes));
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // only this event loop writes
+    private void count(int moreReads, long moreWriteBytes) {
+        reads += moreReads;
+        writeBytes += moreWriteBytes;
+    }
+
+    private static Future<StreamReply> refuse(Status status, String text) {
+        return Future.succeededFuture(StreamReply.error(status, text));
+    }
+
+    private boolean leads(ClusterImage image, PartitionKey partition, int leaderEpoch) {
+        return !isClosed
+                && image.topic(partition.topicId())
+                        .filter(it -> StreamTopics.isEnabled(it.configs()) && !ImportState.follows(it))
+                        .isPresent()
+                && partition
+                        .in(image)
+                        .filter(it -> it.leader() == nodeId && it.leaderEpoch() == leaderEpoch)
+                        .isPresent();
+    }
+
+    private Led led(PartitionKey partition, int leaderEpoch) {
+        Led led = partitions.get(partition);
+        if (led != null && led.leaderEpoch != leaderEpoch) {
+            led.close();
+        }
+        return partitions.computeIfAbsent(partition, any -> new Led(partition, leaderEpoch));
+    }
+
+    /** Closes the machines that are no longer the only writers of their partitions. Call this for every image. */
+    void onImage(ClusterImage image) {
+        for (Led led : List.copyOf(partitions.values())) {
+            // The image may be older than the machine.
+            if (isClosed || image.version() > led.imageVersion && !leads(image, led.partition, led.leaderEpoch)) {
+                led.close();
+            }
+        }
+    }
+
+    void close() {
+        isClosed = true;
+        onImage(metadata.image());
+    }
+
+    private void startTimers(boolean hasRequests) {
+        if (hasRequests && !isTicking) {
+            isTicking = true;
+            context.setTimer(TICK_MS, due -> {
+                isTicking = false;
+                partitions.values().stream()
+                        .filter(led -> led.machine.hasRequests())
+                        .forEach(led -> led.step(machine -> machine.onTick(clocks())));
+                cacheBytes = partitions.values().stream()
+                        .mapToLong(led -> led.machine.cacheBytes())
+                        .sum();
+            });
+        }
+        if (!isSweeping) {
+            isSweeping = true;
+            context.setTimer(SWEEP_MS, due -> {
+                isSweeping = false;
+                partitions.values().forEach(led -> led.step(machine -> machine.onSweep(clocks())));
+                cacheBytes = partitions.values().stream()
+                        .mapToLong(led -> led.machine.cacheBytes())
+                        .sum();
+            });
+        }
+    }
+
+    /** One partition during one leader epoch. */
+    private final class Led {
+
+        private final PartitionKey partition;
+        private final int leaderEpoch;
+        private final long imageVersion = metadata.image().version();
+        private final StreamMachine<Promise<StreamReply>> machine = new StreamMachine<>(clocks());
+        private boolean isPollDue;
+        private boolean isOver;
+
+        Led(PartitionKey partition, int leaderEpoch) {
+            this.partition = partition;
+            this.leaderEpoch = leaderEpoch;
+        }
+
+        /** Passes an event to the machine. Its effects follow in a later task, so that the queued requests share a batch. */
+        void step(Consumer<StreamMachine<Promise<StreamReply>>> event) {
+            if (isOver) {
+                return;
+            }
+            event.accept(machine);
+            if (!isPollDue) {
+                isPollDue = true;
+                context.runOnContext(later -> poll());
+            }
+        }
+
+        private void poll() {
+            isPollDue = false;
+            if (!isOver) {
+                machine.poll(CACHE_BYTES / partitions.size(), clocks()).forEach(this::perform);
+                startTimers(machine.hasRequests());
+            }
+        }
+
+        void close() {
+            isOver = true;
+            partitions.remove(partition);
+            machine.close().stream()
+                    .filter(effect -> effect instanceof Effect.Reply || effect instanceof Effect.Scan)
+                    .forEach(this::perform);
+        }
+
+        private void perform(Effect<Promise<StreamReply>> effect) {
+            switch (effect) {
+                case Effect.Reply<Promise<StreamReply>> it -> it.ticket().complete(it.reply());
+                case Effect.FindEnd<Promise<StreamReply>> it -> findEnd();
+                case Effect.Write<Promise<StreamReply>> it -> write(it.batch());
+                case Effect.Load<Promise<StreamReply>> it ->
+                    records.load(partition, it.name(), it.until())
+                            .onSuccess(state -> step(machine -> machine.onLoaded(it.name(), state, clocks())))
+                            .onFailure(failure -> step(machine -> machine.onLoadFailed(it.name(), describe(failure))));
+                case Effect.Scan<Promise<StreamReply>> it ->
+                    records.messages(
+                                    partition,
+                                    it.name(),
+                                    it.from().logOffset(),
+                                    it.state().tail())
+                            .map(messages -> ReadRules.reply(it.state(), it.from(), messages))
+                            .otherwise(failure -> StreamReply.error(Status.UNAVAILABLE, describe(failure)))
+                            .onComplete(it.ticket());
+            }
+        }
+
+        /**
+         * The first reply shows that the shard is in this epoch, and has written the batches of earlier ones. So the second
+         * has an end that no earlier write can follow.
+         */
+        private void findEnd() {
+            records.offset(partition, leaderEpoch, Isolation.READ_COMMITTED, ListOffsetsRequest.LATEST_TIMESTAMP)
+                    .compose(committed -> records.offset(
+                                    partition, leaderEpoch, Isolation.LOG_END, ListOffsetsRequest.LATEST_TIMESTAMP)
+                            .compose(end -> end.equals(committed)
+                                    ? Future.succeededFuture(end)
+                                    : Future.failedFuture("not committed yet")))
+                    .onSuccess(end -> step(machine -> machine.onEnd(OptionalLong.of(end))))
+                    .onFailure(notYet -> context.setTimer(
+                            FIND_END_RETRY_MS, due -> step(machine -> machine.onEnd(OptionalLong.empty()))));
+        }
+
+        private void write(MemoryRecords batch) {
+            Append.Part part = new Append.Part(partition, leaderEpoch, batch.buffer());
+            logs.ask(
+                            partition,
+                            new Append(
+                                    Append.Origin.STREAMS,
+                                    ACKS_ALL,
+                                    SteadyClock.nowMs() + WRITE_TIMEOUT_MS,
+                                    List.of(part)))
+                    .map(reply -> reply.results().getFirst())
+                    .otherwise(failure -> Append.Result.refused(Errors.UNKNOWN_SERVER_ERROR, describe(failure)))
+                    .onSuccess(result -> step(machine -> {
+                        if (result.error() == Errors.NONE) {
+                            machine.onWritten(result.baseOffset(), clocks());
+                        } else {
+                            machine.onWriteFailed(error(result), clocks());
+                        }
+                    }));
+        }
+
+        private String describe(Throwable failure) {
+            LOG.debug("{}: a request for a stream failed", partition.topicPartition(), failure);
+            return Objects.requireNonNullElse(failure.getMessage(), failure.toString());
+        }
+    }
+
+    private static StreamReply error(Append.Result result) {
+        String text =
+                Objects.requireNonNullElse(result.message(), result.error().message());
+        return switch (result.error()) {
+            case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE ->
+                StreamReply.error(Status.TOO_LARGE, "the records of this write exceed the topic's max.message.bytes");
+            case INVALID_RECORD, INVALID_TIMESTAMP -> StreamReply.error(Status.INVALID, text);
+            case NOT_ENOUGH_REPLICAS -> StreamReply.error(Status.UNAVAILABLE, text);
+            default -> StreamReply.error(Status.UNKNOWN, text);
+        };
+    }
+}
