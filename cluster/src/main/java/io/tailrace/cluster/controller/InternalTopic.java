@@ -20,6 +20,9 @@ import org.apache.kafka.common.config.TopicConfig;
  */
 public record InternalTopic(String name, int partitions, int replicationFactor, int minInSync, int segmentBytes) {
 
+    /** The nodes' keys allow smaller segments than a topic does. The controller would refuse to create such a topic. */
+    private static final int MIN_SEGMENT_BYTES = 1 << 20;
+
     /**
      * Returns the default {@code min.insync.replicas}: 2, so that no record depends on one disk. With a replication
      * factor of 2 it is 1, so that one replica may be down.
@@ -36,7 +39,9 @@ public record InternalTopic(String name, int partitions, int replicationFactor, 
         Map<String, Optional<String>> configs = new HashMap<>();
         configs.put(TopicConfig.CLEANUP_POLICY_CONFIG, Optional.of(TopicConfig.CLEANUP_POLICY_COMPACT));
         configs.put(TopicConfig.COMPRESSION_TYPE_CONFIG, Optional.of("producer"));
-        configs.put(TopicConfig.SEGMENT_BYTES_CONFIG, Optional.of(Integer.toString(segmentBytes)));
+        configs.put(
+                TopicConfig.SEGMENT_BYTES_CONFIG,
+                Optional.of(Integer.toString(Math.max(segmentBytes, MIN_SEGMENT_BYTES))));
         safeguards().forEach((key, value) -> configs.put(key, Optional.of(value)));
         return new NewTopic(
                 name,

@@ -17,6 +17,8 @@ import io.tailrace.cluster.metadata.ControllerRequest.IsrChange;
 import io.tailrace.cluster.metadata.ControllerRequest.IsrMember;
 import io.tailrace.cluster.metadata.ControllerRequest.UnregisterBroker;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.log.TopicSettings;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -75,6 +77,17 @@ class InternalTopicsTest {
     private void assertThatWritesCount() {
         assertThat(partitions())
                 .allSatisfy(it -> assertThat(it.isr()).hasSizeGreaterThanOrEqualTo(it.effectiveMinIsr(2)));
+    }
+
+    @Test
+    void segmentsBelowTheMinimumOfTopicsDoNotPreventTheCreation() {
+        Map<String, String> configs = new HashMap<>();
+        new InternalTopic("t", 1, 1, 1, 14)
+                .creation(harness.published())
+                .configs()
+                .forEach((key, value) -> configs.put(key, value.orElseThrow()));
+
+        assertThat(TopicSettings.checked(configs).getInt("segment.bytes")).isEqualTo(1 << 20);
     }
 
     @Test
