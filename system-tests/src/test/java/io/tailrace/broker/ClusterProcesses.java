@@ -87,17 +87,7 @@ public final class ClusterProcesses implements AutoCloseable {
     /** Starts a node with another command in place of {@code tailrace}, such as that of an earlier release. */
     public void start(int node, List<String> tailrace, String... settings) throws IOException {
         Place place = places.get(node - 1);
-        Map<String, String> config = new HashMap<>();
-        config.put("node.id", Integer.toString(node));
-        config.put("listeners", "PLAINTEXT://" + place.kafka());
-        config.put("http.port", "0");
-        config.put("log.dir.min.free.bytes", "0");
-        config.put("log.dirs", place.data().toString());
-        config.put("cluster.listener", place.cluster());
-        config.put("cluster.secret", SECRET);
-        config.put(
-                "controller.quorum.bootstrap.servers",
-                places.stream().map(Place::cluster).collect(Collectors.joining(",")));
+        Map<String, String> config = config(node);
         for (int i = 0; i < settings.length; i += 2) {
             config.put(settings[i], settings[i + 1]);
         }
@@ -112,6 +102,23 @@ public final class ClusterProcesses implements AutoCloseable {
         });
         Files.createDirectories(dir);
         running.put(node, Command.of(command).startAppending(output(node)));
+    }
+
+    /** Returns the settings that every start of a node has, in a map that the caller may change. */
+    public Map<String, String> config(int node) {
+        Place place = places.get(node - 1);
+        Map<String, String> config = new HashMap<>();
+        config.put("node.id", Integer.toString(node));
+        config.put("listeners", "PLAINTEXT://" + place.kafka());
+        config.put("http.port", "0");
+        config.put("log.dir.min.free.bytes", "0");
+        config.put("log.dirs", place.data().toString());
+        config.put("cluster.listener", place.cluster());
+        config.put("cluster.secret", SECRET);
+        config.put(
+                "controller.quorum.bootstrap.servers",
+                places.stream().map(Place::cluster).collect(Collectors.joining(",")));
+        return config;
     }
 
     /** Where the node keeps what it has. */

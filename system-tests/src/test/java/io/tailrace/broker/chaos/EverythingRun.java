@@ -1,0 +1,423 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.chaos;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tailrace.broker.NodeJvm;
+import io.tailrace.broker.access.Certificates;
+import io.tailrace.broker.chaos.Anomaly.Kind;
+import io.tailrace.broker.command.Commands;
+import io.tailrace.support.Command;
+import io.tailrace.support.Minio;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.config.ConfigResource;
+
+/**
+ * One run with every feature on: an upgrade, rounds of faults under all {@linkplain Activity activities}, and a restore of
+ * the backup into a new cluster. To add a feature, add an activity or a fault to the lists in this class.
+ */
+final class EverythingRun {
+
+    private static final int NODES = 5;
+    private static final int RESTORED_NODES = 3;
+
+    /** Breaks something, and checks the cluster's reaction. The run then starts and resumes all nodes. */
+    private interface Disruption {
+        void inflict(Random random) throws Exception;
+    }
+
+    private final Path dir;
+    private final EverythingOptions options;
+    private final Referee referee;
+    private final Random random;
+    private final Levels levels = new Levels();
+    private final Deque<String> planned = new ArrayDeque<>();
+    private final Map<String, Integer> inflicted = new TreeMap<>();
+    private final Map<String, String> settings = new HashMap<>();
+    private long longestFaultMs;
+
+    /** @param dir for data and logs. The run erases it first */
+    EverythingRun(Path dir, EverythingOptions options) {
+        this.dir = dir;
+        this.options = options;
+        this.referee = new Referee(dir);
+        // The first numbers of java.util.Random are alike for neighbouring seeds.
+        this.random = new Random(new SplittableRandom(options.seed()).nextLong());
+    }
+
+    private static List<Activity> activities(SecuredCluster cluster, EverythingOptions options) {
+        return List.of(
+                new LogActivity(cluster, options),
+                new ShareActivity(cluster, options),
+                new SchemaActivity(cluster, options),
+                new PageActivity(cluster, options),
+                new ChurnActivity(cluster, options));
+    }
+
+    private Map<String, Disruption> faults(NodeFaults nodes, StorageFaults storage) {
+        Map<String, Disruption> all = new TreeMap<>();
+        all.put("kill", nodes::kill);
+        all.put("pause", nodes::pause);
+        all.put("restart-all", nodes::restartAll);
+        all.put("rolling", nodes::rollingRestart);
+        all.put("rack", nodes::loseRack);
+        all.put("scale", nodes::scale);
+        all.put("store-away", storage::stopStore);
+        all.put("store-hangs", storage::pauseStore);
+        all.put("removed-object", storage::removeObject);
+        all.put("damaged-object", storage::damageObject);
+        all.put("removed-segments", storage::removeSegments);
+        all.put("damaged-segment", storage::damageSegment);
+        if (!options.faults().isEmpty() && !options.faults().equals("all")) {
+            List<String> named = List.of(options.faults().split(","));
+            if (!all.keySet().containsAll(named)) {
+                throw new IllegalArgumentException("--faults takes some of " + all.keySet() + ", not " + named);
+            }
+            all.keySet().retainAll(named);
+        }
+        return all;
+    }
+
+    /** Returns the command that repeats this run. */
+    String command() {
+        return options.command(faultCount());
+    }
+
+    private int faultCount() {
+        return inflicted.values().stream().mapToInt(it -> it).sum();
+    }
+
+    List<Anomaly> run() throws Exception {
+        SecuredCluster.erase(dir);
+        try (Minio minio = Minio.start(dir.resolve("minio"))) {
+            referee.attempt(() -> run(minio));
+        }
+        referee.say(
+                "faults: " + inflicted + "; anomalies: " + referee.anomalies().size());
+        if (!referee.anomalies().isEmpty()) {
+
+            referee.say("to repeat the run: " + command());
+        }
+        return referee.anomalies();
+    }
+
+    private void run(Minio minio) throws Exception {
+        minio.createBucket(SecuredCluster.REMOTE_BUCKET);
+        minio.createBucket(SecuredCluster.BACKUP_BUCKET);
+        settings.putAll(minio.settings("remote.storage", SecuredCluster.REMOTE_BUCKET));
+        settings.putAll(minio.settings("backup", SecuredCluster.BACKUP_BUCKET));
+        settings.put("backup.retention.ms", Long.toString(options.retentionMs()));
+        if (random.nextBoolean()) {
+            settings.put("remote.storage.secret", "the secret of the remote store");
+        }
+        List<String> racks = new ArrayList<>(List.of("a", "a", "b", "b", "c"));
+        Collections.shuffle(racks, random);
+        racks.add("c");
+        referee.say("seed " + options.seed() + ", racks " + racks + ", encrypted objects: "
+                + settings.containsKey("remote.storage.secret"));
+        Path keystore = new Certificates(dir).identity("node");
+        List<Activity> activities;
+        Map<String, Object> original;
+        try (SecuredCluster cluster =
+                new SecuredCluster(dir.resolve("cluster"), referee, keystore, racks, NODES, settings)) {
+            activities = activities(cluster, options);
+            try {
+                if (!referee.attempt(() -> disrupt(cluster, minio, activities))) {
+                    cluster.processes.dumpThreads();
+                    return;
+                }
+                original = lastBackup(cluster, activities);
+            } finally {
+                cluster.checkLogs();
+            }
+        }
+        List<String> newRacks = List.of("a", "b", "c");
+        try (SecuredCluster restored =
+                new SecuredCluster(dir.resolve("restored"), referee, keystore, newRacks, RESTORED_NODES, settings)) {
+            try {
+                restore(restored);
+                compare("the restored cluster", original, facts(restored, activities));
+                new ClusterStatus(restored).awaitClean();
+            } finally {
+                restored.checkLogs();
+            }
+        }
+    }
+
+    private void disrupt(SecuredCluster cluster, Minio minio, List<Activity> activities) throws Exception {
+        ClusterStatus status = new ClusterStatus(cluster);
+        NodeFaults nodes = new NodeFaults(cluster, options.soak());
+        StorageFaults storage = new StorageFaults(cluster, minio, nodes);
+        Map<String, Disruption> faults = faults(nodes, storage);
+        if (!options.earlier().isEmpty()) {
+            cluster.beginWith(earlierRelease());
+        }
+        cluster.startFounders();
+        status.awaitWhole();
+        cluster.createUser();
+        cluster.configure(
+                ConfigResource.Type.TOPIC,
+                "__audit",
+                Map.of("retention.ms", Long.toString(options.retentionMs()), "internal.segment.bytes", "262144"));
+        try {
+            if (options.earlier().isEmpty()) {
+                referee.say("there is no upgrade, because --earlier names no release");
+            } else {
+                List<Activity> possible =
+                        activities.stream().filter(it -> !it.needsUpgrade()).toList();
+                Random order = new Random(options.seed());
+                round(possible, status, () -> nodes.upgrade(order));
+            }
+            long endMs = referee.history.nowMs() + options.seconds() * 1_000;
+            long roundMs = options.soak() ? Math.min(90_000, options.seconds() * 1_000 / 20) : Long.MAX_VALUE;
+            while (!referee.isStuck() && isUnfinished(endMs)) {
+                round(activities, status, () -> {
+                    long beganMs = referee.history.nowMs();
+                    do {
+                        inflictNext(faults, status);
+                    } while (!referee.isStuck() && isUnfinished(endMs) && referee.history.nowMs() - beganMs < roundMs);
+                });
+                storage.awaitNoGarbage();
+                if (options.soak()) {
+                    Path histogram = dir.resolve("memory-" + levels.size() + ".txt");
+                    Map<Levels.Gauge, Long> sample =
+                            referee.retry("the sample is taken", () -> Levels.measure(cluster, minio, histogram));
+                    levels.add(sample);
+                    referee.say("sample " + sample);
+                }
+            }
+        } finally {
+            if (options.soak()) {
+                referee.say("the samples:\n" + levels);
+                levels.growths().forEach(growth -> referee.report(Kind.LEAK, growth));
+            }
+        }
+    }
+
+    private boolean isUnfinished(long endMs) {
+        return referee.history.nowMs() < endMs
+                || faultCount() < options.times()
+                || (options.soak() && levels.size() < Levels.MIN_SAMPLES);
+    }
+
+    /** Runs the activities during the faults, and then checks all of them, whatever has failed before. */
+    private void round(List<Activity> activities, ClusterStatus status, Referee.Step faults) throws Exception {
+        try {
+            for (Activity activity : activities) {
+                activity.begin();
+            }
+            LogActivity.awaitWrites(referee);
+            if (!referee.attempt(faults)) {
+                status.cluster().processes.dumpThreads();
+                referee.attempt(status::awaitWhole);
+            }
+            activities.forEach(Activity::askWritersToEnd);
+            for (Activity activity : activities) {
+                referee.attempt(activity::stopWriters);
+            }
+            for (Activity activity : activities) {
+                referee.attempt(activity::check);
+            }
+            dismissMissedRecords(status);
+            referee.attempt(status::awaitClean);
+        } finally {
+            for (Activity activity : activities) {
+                referee.attempt(activity::stopWriters);
+                referee.attempt(activity::stopReaders);
+            }
+        }
+    }
+
+    /** Every kind of fault happens once before any is repeated. Each has its own random numbers, whatever the timing. */
+    private void inflictNext(Map<String, Disruption> faults, ClusterStatus status) throws Exception {
+        if (planned.isEmpty()) {
+            List<String> names = new ArrayList<>(faults.keySet());
+            Collections.shuffle(names, random);
+            planned.addAll(names);
+        }
+        String name = planned.removeFirst();
+        inflicted.merge(name, 1, Integer::sum);
+        referee.say("fault " + faultCount() + ": " + name);
+        long beganMs = referee.history.nowMs();
+        faults.get(name).inflict(new Random(random.nextLong()));
+        status.awaitWhole();
+        LogActivity.awaitWrites(referee);
+        longestFaultMs = Math.max(longestFaultMs, referee.history.nowMs() - beganMs);
+    }
+
+    /** A fault that outlasts the retention can make the backup miss records. It must say so until an operator dismisses that. */
+    private void dismissMissedRecords(ClusterStatus status) throws InterruptedException {
+        if (longestFaultMs > options.retentionMs() / 2) {
+            referee.await("the backup has caught up", () -> {
+                List<String> problems = status.backupProblems(NodeFaults.WITNESS);
+                if (!problems.isEmpty()
+                        && problems.stream().allMatch(it -> it.contains("before the backup got them"))) {
+                    referee.say("dismiss " + problems);
+                    status.cluster().command("backup", "clear");
+                }
+                return String.join("; ", problems);
+            });
+        }
+        longestFaultMs = 0;
+    }
+
+    /** Returns the command that runs the earlier release, after unpacking its archive. */
+    private List<String> earlierRelease() throws IOException, InterruptedException {
+        Path jar = Path.of(options.earlier()).toAbsolutePath();
+        if (!Files.isRegularFile(jar)) {
+            throw new IllegalArgumentException("--earlier: there is no file " + jar);
+        }
+        if (!jar.toString().endsWith(".jar")) {
+            Path unpacked = Files.createDirectories(dir.resolve("earlier"));
+            String tool = jar.toString().endsWith(".zip") ? Command.jdkTool("jar") : "tar";
+            Command.of(tool, "xf", jar.toString()).in(unpacked).run().assertSuccess();
+            try (Stream<Path> files = Files.walk(unpacked, 2)) {
+                jar = files.filter(it -> it.endsWith("tailrace.jar"))
+                        .findFirst()
+                        .orElseThrow(() -> new IllegalArgumentException("--earlier: the archive has no tailrace.jar"));
+            }
+        }
+        List<String> command = new ArrayList<>(List.of(Command.jdkTool("java")));
+        command.addAll(NodeJvm.SMALL);
+        command.addAll(List.of("-jar", jar.toString()));
+        return command;
+    }
+
+    /** Stops retention, waits for a verified point, and returns what that point must have. */
+    private Map<String, Object> lastBackup(SecuredCluster cluster, List<Activity> activities) throws Exception {
+        for (String topic : topics(cluster)) {
+            cluster.configure(ConfigResource.Type.TOPIC, topic, Map.of("retention.ms", "-1"));
+        }
+        referee.say(referee.retry("the backup is verified", () -> cluster.command("backup", "verify"))
+                .strip());
+        referee.say(referee.retry("tiering reports no problem", () -> cluster.command("tiering", "status"))
+                .strip());
+        return facts(cluster, activities);
+    }
+
+    /** Follows the guide: the first node's restore prints the options for the others. */
+    private void restore(SecuredCluster restored) throws Exception {
+        List<String> choice = List.of("--nodes", "1,2,3");
+        for (int node = 1; node <= RESTORED_NODES; node++) {
+            List<String> words = new ArrayList<>(List.of("restore"));
+            words.addAll(choice);
+            Map<String, String> config = restored.processes.config(node);
+            config.putAll(restored.settings(node));
+            config.forEach((key, value) -> words.addAll(List.of("-o", key + "=" + value)));
+            ByteArrayOutputStream printed = new ByteArrayOutputStream();
+            PrintStream out = new PrintStream(printed, true, UTF_8);
+            int code = Commands.run(out, out, words.toArray(String[]::new));
+            String output = printed.toString(UTF_8);
+            Matcher next = Pattern.compile("(?m)^  tailrace restore (.*)$").matcher(output);
+            if (code != 0 || !next.find()) {
+                throw new IllegalStateException("the restore of node " + node + " exited with " + code + ": " + output);
+            }
+            referee.say(output.lines()
+                    .filter(it -> it.matches("(Restored|Warning).*"))
+                    .collect(Collectors.joining(" ")));
+            choice = List.of(next.group(1).split(" "));
+        }
+        restored.startFounders();
+        new ClusterStatus(restored).awaitWhole();
+    }
+
+    private List<String> topics(SecuredCluster cluster) throws InterruptedException {
+        return referee
+                .retry(
+                        "the topics are listed",
+                        () -> cluster.admin().listTopics().names().get())
+                .stream()
+                .filter(name -> !name.startsWith("_"))
+                .sorted()
+                .toList();
+    }
+
+    private Map<String, Object> facts(SecuredCluster cluster, List<Activity> activities) throws Exception {
+        Map<String, Object> facts = new TreeMap<>();
+        Admin admin = cluster.admin();
+        List<TopicPartition> partitions = new ArrayList<>();
+        for (String topic : topics(cluster)) {
+            referee.retry(topic + " is described", () -> cluster.describe(topic))
+                    .partitions()
+                    .forEach(it -> partitions.add(new TopicPartition(topic, it.partition())));
+            ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+            referee
+                    .retry(
+                            topic + " is described",
+                            () -> admin.describeConfigs(List.of(resource)).all().get())
+                    .get(resource)
+                    .entries()
+                    .stream()
+                    .filter(it -> it.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG)
+                    .forEach(it -> facts.put(it.name() + " of " + topic, it.value()));
+        }
+        facts.putAll(records(cluster, partitions));
+        facts.put("the rules", Set.copyOf(referee.retry("the rules are listed", () -> admin.describeAcls(
+                        AclBindingFilter.ANY)
+                .values()
+                .get())));
+        for (Activity activity : activities) {
+            facts.putAll(referee.retry(
+                    "the state of " + activity.getClass().getSimpleName() + " is known",
+                    () -> activity.facts(cluster)));
+        }
+        return facts;
+    }
+
+    private static Map<String, Object> records(SecuredCluster cluster, List<TopicPartition> partitions)
+            throws InterruptedException {
+        Map<String, Object> records = new TreeMap<>();
+        for (ConsumerRecord<byte[], byte[]> it : cluster.read(partitions)) {
+            records.put(
+                    "record " + it.topic() + "-" + it.partition() + "@" + it.offset(),
+                    List.of(
+                            it.timestamp(),
+                            Arrays.hashCode(it.key()),
+                            Arrays.hashCode(it.value()),
+                            Arrays.hashCode(it.headers().toArray())));
+        }
+        return records;
+    }
+
+    private void compare(String what, Map<String, Object> original, Map<String, Object> copy) {
+        Set<String> names = new TreeSet<>(original.keySet());
+        names.addAll(copy.keySet());
+        List<String> differing = names.stream()
+                .filter(name -> !Objects.equals(original.get(name), copy.get(name)))
+                .toList();
+        differing.stream()
+                .limit(10)
+                .forEach(name -> referee.report(
+                        Kind.RESTORE_DIFFERS,
+                        name + " was " + original.get(name) + ", and is " + copy.get(name) + " in " + what));
+        referee.say("compared " + names.size() + " records and other facts with " + what + ": " + differing.size()
+                + " differ");
+    }
+}

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.chaos;
+
+import io.tailrace.support.Command;
+import io.tailrace.support.Minio;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The samples of a soak. The first third is the warm-up; the median of the last third must not exceed that of the second. */
+final class Levels {
+
+    static final int MIN_SAMPLES = 6;
+
+    enum Gauge {
+        HEAP_KB(4_096, 0),
+        /** Netty allocates chunks of 4 MiB. */
+        DIRECT_KB(4_096, 0),
+        THREADS(5, 0),
+        FILES(20, 0),
+        /** Faults slow the producers, so the retained bytes vary. A linear growth from zero would be 67 %. */
+        DISK_KB(2_048, 25),
+        TIERED_KB(1_024, 25),
+        BACKUP_KB(1_024, 25),
+        OBJECTS(50, 25);
+
+        private final long slack;
+        private final int slackPercent;
+
+        Gauge(long slack, int slackPercent) {
+            this.slack = slack;
+            this.slackPercent = slackPercent;
+        }
+    }
+
+    private final List<Map<Gauge, Long>> samples = new ArrayList<>();
+
+    void add(Map<Gauge, Long> sample) {
+        samples.add(sample);
+    }
+
+    int size() {
+        return samples.size();
+    }
+
+    /**
+     * Measures the witness's process, the disks of all nodes, and the buckets. The histogram of the heap goes to a file, so
+     * that a leak can be traced.
+     */
+    static Map<Gauge, Long> measure(SecuredCluster cluster, Minio minio, Path histogram) throws Exception {
+        Path commands = Files.writeString(histogram, "VM.native_memory summary scale=KB\nGC.class_histogram\n");
+        String pid = Long.toString(cluster.processes.pid(NodeFaults.WITNESS));
+        String printed = Command.of(
+                        Command.jdkTool("jcmd"), "-J-XX:TieredStopAtLevel=1", pid, "-f", commands.toString())
+                .timeout(Duration.ofMinutes(2))
+                .run()
+                .output();
+        Files.writeString(histogram, printed);
+        String metrics = cluster.get(NodeFaults.WITNESS, "/metrics");
+        Collection<Long> tiered = minio.list(SecuredCluster.REMOTE_BUCKET).values();
+        Collection<Long> backup = minio.list(SecuredCluster.BACKUP_BUCKET).values();
+        Map<Gauge, Long> sample = new EnumMap<>(Gauge.class);
+        sample.put(Gauge.HEAP_KB, number(printed, "(?m)^Total +\\d+ +(\\d+)") / 1_024);
+        // Unlike the JVM's buffer pools, this category includes what Netty allocates by itself.
+        sample.put(Gauge.DIRECT_KB, number(printed, "Other \\(reserved=\\d+KB, committed=(\\d+)KB"));
+        sample.put(Gauge.THREADS, ClusterStatus.metric(metrics, "jvm_threads_live_threads"));
+        sample.put(Gauge.FILES, ClusterStatus.metric(metrics, "process_files_open_files"));
+        sample.put(
+                Gauge.DISK_KB,
+                cluster.members().stream()
+                                .mapToLong(node ->
+                                        bytes(cluster.processes.data(node).toFile()))
+                                .sum()
+                        / 1_024);
+        sample.put(Gauge.TIERED_KB, tiered.stream().mapToLong(it -> it).sum() / 1_024);
+        sample.put(Gauge.BACKUP_KB, backup.stream().mapToLong(it -> it).sum() / 1_024);
+        sample.put(Gauge.OBJECTS, (long) tiered.size() + backup.size());
+        return sample;
+    }
+
+    private static long number(String text, String pattern) throws IOException {
+        Matcher found = Pattern.compile(pattern).matcher(text);
+        if (!found.find()) {
+            throw new IOException(
+                    "jcmd printed no " + pattern + ": " + text.lines().limit(5).toList());
+        }
+        return Long.parseLong(found.group(1));
+    }
+
+    /** Unlike {@link Files#walk}, this tolerates files that vanish meanwhile. */
+    private static long bytes(File file) {
+        File[] children = file.listFiles();
+        return children == null
+                ? file.length()
+                : Arrays.stream(children).mapToLong(Levels::bytes).sum();
+    }
+
+    /** Returns a line for each gauge that has grown. */
+    List<String> growths() {
+        if (samples.size() < MIN_SAMPLES) {
+            return List.of("only " + samples.size() + " samples were taken");
+        }
+        int third = samples.size() / 3;
+        List<String> growths = new ArrayList<>();
+        for (Gauge gauge : Gauge.values()) {
+            long before = median(gauge, samples.size() - 2 * third, third);
+            long after = median(gauge, samples.size() - third, third);
+            if (after > before + gauge.slack + before * gauge.slackPercent / 100) {
+                growths.add(gauge + " has grown from " + before + " to " + after);
+            }
+        }
+        return growths;
+    }
+
+    private long median(Gauge gauge, int from, int count) {
+        return samples.subList(from, from + count).stream()
+                .map(it -> it.get(gauge))
+                .sorted()
+                .toList()
+                .get(count / 2);
+    }
+
+    @Override
+    public String toString() {
+        return Stream.<Collection<?>>concat(
+                        Stream.of(List.of(Gauge.values())), samples.stream().map(Map::values))
+                .map(row -> row.stream().map("%11s"::formatted).collect(Collectors.joining()))
+                .collect(Collectors.joining("\n"));
+    }
+}
