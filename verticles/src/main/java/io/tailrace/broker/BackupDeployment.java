@@ -5,16 +5,22 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.api.config.CommandConfigsApi;
 import io.tailrace.broker.backup.BackupDependencies;
 import io.tailrace.broker.backup.BackupVerticle;
+import io.tailrace.broker.backup.LostRecords;
+import io.tailrace.broker.backup.format.MissingRange;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.config.BackupKeys;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.metrics.BackupMeters;
 import io.tailrace.broker.nodes.NodeApis;
+import io.tailrace.broker.tiered.BackupCopy;
+import io.tailrace.broker.tiered.TieringStatus;
 import io.tailrace.broker.transaction.MarkerGate;
+import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.protocol.BackupProtocol;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -25,15 +31,19 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Puts the backup of a node together. Without {@code backup.to} it starts nothing. */
-final class BackupDeployment implements CommandConfigsApi.Resource {
+final class BackupDeployment implements CommandConfigsApi.Resource, BackupCopy {
 
     private final Vertx vertx;
     private final MarkerGate markers;
     private final Optional<BackupVerticle> verticle;
 
-    BackupDeployment(Vertx vertx, BrokerConfig config, Bus bus, NodeMetadata metadata, NodeApis nodes) {
+    BackupDeployment(
+            Vertx vertx, BrokerConfig config, Bus bus, NodeMetadata metadata, NodeApis nodes, TieringStatus tiering) {
         this.vertx = vertx;
         this.markers = new MarkerGate(vertx);
+        LostRecords lost = (partition, offset) -> tiering.loss(
+                        partition, offset, metadata.view().image().remote())
+                .map(it -> new MissingRange(it.startOffset(), it.endOffset(), 0, it.cause()));
         this.verticle = BackupKeys.of(config)
                 .map(rules -> new BackupVerticle(
                         rules,
@@ -46,7 +56,8 @@ final class BackupDeployment implements CommandConfigsApi.Resource {
                                 metadata.properties()::layers,
                                 nodes,
                                 markers,
-                                BackupKeys.spool(config))));
+                                BackupKeys.spool(config),
+                                lost)));
     }
 
     /** For the transaction coordinators of the node. */
@@ -60,6 +71,18 @@ final class BackupDeployment implements CommandConfigsApi.Resource {
         return verticle.isEmpty()
                 ? Future.succeededFuture()
                 : vertx.deployVerticle(verticle.get()).onSuccess(deployed::accept);
+    }
+
+    @Override
+    public long copiedEnd(PartitionKey partition) {
+        return verticle.map(it -> it.saved().copiedEnd(partition)).orElse(Long.MAX_VALUE);
+    }
+
+    @Override
+    public void read(PartitionKey partition, long fromOffset, Visitor visitor) throws IOException {
+        if (verticle.isPresent()) {
+            verticle.get().saved().read(partition, fromOffset, visitor::visit);
+        }
     }
 
     @Override

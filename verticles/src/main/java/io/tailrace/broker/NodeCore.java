@@ -35,6 +35,7 @@ import io.tailrace.broker.replication.ReplicaFetcherVerticle;
 import io.tailrace.broker.replication.ReplicaServerVerticle;
 import io.tailrace.broker.request.ApiRegistry;
 import io.tailrace.broker.schemas.NodeRegistry;
+import io.tailrace.broker.tiered.TieringStatus;
 import io.tailrace.broker.transaction.TransactionCoordinatorVerticle;
 import io.tailrace.cluster.group.GroupMachine;
 import io.tailrace.cluster.group.consumer.ConsumerKind;
@@ -139,8 +140,10 @@ public final class NodeCore {
                 metrics.listeners());
         this.nodes = new NodeApis(config.node().id(), bus, calls);
         this.schemas = RegistryDeployment.of(vertx, config, bus, metadata, calls);
-        this.backup = new BackupDeployment(vertx, config, bus, metadata, nodes);
-        this.tiering = new TieringDeployment(vertx, config, links, bus, metadata, directories.disk(), metrics);
+        TieringStatus tieringStatus = new TieringStatus();
+        this.backup = new BackupDeployment(vertx, config, bus, metadata, nodes, tieringStatus);
+        this.tiering = new TieringDeployment(
+                vertx, config, links, bus, metadata, directories.disk(), metrics, tieringStatus, backup);
     }
 
     /** Returns the components in the order of their start. Each may use those before it. */

@@ -9,6 +9,7 @@ import io.tailrace.broker.log.RemoteStore;
 import io.tailrace.broker.log.SyncPriority;
 import io.tailrace.broker.metrics.NodeMetrics;
 import io.tailrace.broker.metrics.RemoteStorageMeters;
+import io.tailrace.broker.tiered.BackupCopy;
 import io.tailrace.broker.tiered.RemoteReader;
 import io.tailrace.broker.tiered.TieringDependencies;
 import io.tailrace.broker.tiered.TieringSettings;
@@ -38,7 +39,7 @@ import org.apache.kafka.common.protocol.Errors;
 final class TieringDeployment implements CommandConfigsApi.Resource {
     private final Vertx vertx;
     private final MetadataView metadata;
-    private final TieringStatus status = new TieringStatus();
+    private final TieringStatus status;
     private final Optional<TieringSettings> rules;
     private final Optional<RemoteReader> reader;
     private final Optional<TieringVerticle> tiering;
@@ -50,7 +51,10 @@ final class TieringDeployment implements CommandConfigsApi.Resource {
             Bus bus,
             NodeMetadata metadata,
             Disk disk,
-            NodeMetrics metrics) {
+            NodeMetrics metrics,
+            TieringStatus status,
+            BackupCopy backup) {
+        this.status = status;
         this.vertx = vertx;
         this.metadata = metadata.view();
         RemoteStorageMeters.register(metrics.registry(), status);
@@ -63,7 +67,8 @@ final class TieringDeployment implements CommandConfigsApi.Resource {
                 metadata.properties()::layers,
                 () -> links.remoteStore(vertx, it),
                 new SyncPriority(metrics.logs()),
-                status);
+                status,
+                backup);
         this.reader = rules.map(it -> new RemoteReader(it, dependencies.apply(it), disk));
         this.tiering = rules.map(it -> new TieringVerticle(it, dependencies.apply(it)));
     }

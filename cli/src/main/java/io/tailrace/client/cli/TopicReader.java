@@ -65,6 +65,9 @@ final class TopicReader {
     private long completeNs = System.nanoTime();
     private boolean isIdle;
 
+    /** Thrown by the next read, so that the records of this one are still returned. */
+    private @Nullable CommandException lost;
+
     /**
      * @param partitions returns the current partitions, or none if the topic is deleted
      * @param from the start position; see {@link Offsets#named}
@@ -88,6 +91,9 @@ final class TopicReader {
     /** Returns the next records, possibly none. Returns null at the end, or if the topic is deleted. */
     @Nullable
     List<ConsumerRecord<byte[], byte[]>> read() {
+        if (lost != null) {
+            throw lost;
+        }
         List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
         try {
             if (isStale || !toEnd && isOlder(refreshedNs, REFRESH_INTERVAL_MS)) {
@@ -235,6 +241,12 @@ final class TopicReader {
         if (data.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()) {
             // The records were deleted meanwhile, so continue at the log start.
             next.putAll(Offsets.at(cluster, List.of(partition), Moment.EARLIEST));
+            return;
+        }
+        if (data.errorCode() == Errors.CORRUPT_MESSAGE.code()) {
+            lost = new CommandException(partition + " cannot be read at offset " + next.get(partition)
+                    + ": the records there are missing or damaged, in the remote store and on the nodes;"
+                    + " tailrace tiering status names their offsets");
             return;
         }
         CommandException.check(partition.toString(), data.errorCode(), null);

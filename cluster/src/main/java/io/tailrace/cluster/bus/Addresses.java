@@ -22,10 +22,11 @@ public final class Addresses {
     private static final String BACKUP = "backup.";
     private static final String REPLICAS = "replicas.";
     private static final String STREAMS = "streams.";
+    private static final String TIERING = "tiering.";
 
     /** The prefixes of all clustered addresses. The node id follows the prefix. */
     private static final List<String> CLUSTERED =
-            List.of(CONTROLLER, GATEWAY, PRESENCE, SIGNALS, AUDIENCE, SCHEMAS, BACKUP, REPLICAS, STREAMS);
+            List.of(CONTROLLER, GATEWAY, PRESENCE, SIGNALS, AUDIENCE, SCHEMAS, BACKUP, REPLICAS, STREAMS, TIERING);
 
     private Addresses() {}
 
@@ -115,6 +116,14 @@ public final class Addresses {
     /** Returns the cluster-wide address at which a node serves durable streams. Earlier releases do not listen there. */
     public static String streams(int node) {
         return STREAMS + node;
+    }
+
+    /**
+     * Returns the clustered address at which a node with a remote store serves the other replicas of tiered partitions.
+     * Earlier releases do not listen there.
+     */
+    public static String tiering(int node) {
+        return TIERING + node;
     }
 
     /** Returns the cluster-wide address for controller requests, which the node serves while it is the controller. */

@@ -19,6 +19,7 @@ class AddressesTest {
                         Addresses.schemas(12),
                         Addresses.backup(12),
                         Addresses.streams(12),
+                        Addresses.tiering(12),
                         Addresses.replicas(12)))
                 .containsExactlyInAnyOrderElementsOf(Addresses.clustered(12))
                 .allSatisfy(address -> assertThat(Addresses.nodeOf(address)).hasValue(12));

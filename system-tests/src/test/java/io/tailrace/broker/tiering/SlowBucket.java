@@ -9,11 +9,13 @@ import io.vertx.core.http.HttpServerRequest;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 
 /** A bucket in memory on loopback, whose downloads can be slow and whose deletions can hang. */
 final class SlowBucket implements AutoCloseable {
     final AtomicInteger heldDeletions = new AtomicInteger();
+    final AtomicLong downloadedBytes = new AtomicLong();
     volatile boolean holdsDeletions;
     volatile long readDelayMs;
 
@@ -70,13 +72,14 @@ final class SlowBucket implements AutoCloseable {
                 .collect(Collectors.joining("", "<ListBucketResult>", "</ListBucketResult>"));
     }
 
-    private static void read(HttpServerRequest request, Buffer object) {
+    private void read(HttpServerRequest request, Buffer object) {
         if (object == null) {
             request.response().setStatusCode(404).end("<Error><Code>NoSuchKey</Code></Error>");
             return;
         }
         String[] range = request.getHeader("range").split("[=-]", -1);
         int end = Math.min(object.length(), Integer.parseInt(range[2]) + 1);
+        downloadedBytes.addAndGet(end - Long.parseLong(range[1]));
         request.response().setStatusCode(206).end(object.getBuffer(Integer.parseInt(range[1]), end));
     }
 

@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -29,7 +28,6 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
-import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
@@ -140,12 +138,7 @@ final class TieredClusterIT {
             for (int base : List.of(0, 3, 6)) {
                 Files.delete(dir.resolve("node1/events-0/%020d.log".formatted(base)));
             }
-            start(1);
-            eventually(() -> assertThat(partition(admin).isr()).hasSize(2));
-
-            eventually(() -> admin.electLeaders(ElectionType.PREFERRED, Set.of(EVENTS))
-                    .all()
-                    .get());
+            start(1); // as a follower
 
             eventually(() -> assertThat(dir.resolve("node1/events-0/00000000000000000006.log"))
                     .exists());
@@ -154,7 +147,7 @@ final class TieredClusterIT {
     }
 
     @Test
-    void aFollowerKeepsItsSegmentsUntilItFindsTheirObjects() throws Exception {
+    void noReplicaDeletesSegmentsWhileOneHasNotFoundTheStore() throws Exception {
         try (Admin admin = nodes[2].admin()) {
             createOnTwoNodes(admin);
             write(nodes[0], EVENTS, 0, 4);
@@ -165,16 +158,25 @@ final class TieredClusterIT {
             eventually(() -> assertThat(partition(admin).isr()).hasSize(2));
 
             write(nodes[0], EVENTS, 4, 10);
-            awaitLocalStart(admin, EVENTS, 9);
+            awaitUploaded(admin, 9);
             write(nodes[0], EVENTS, 10, 13);
-            awaitLocalStart(admin, EVENTS, 12);
+            awaitUploaded(admin, 12);
+            write(nodes[0], EVENTS, 13, 16);
+            awaitUploaded(admin, 15);
 
+            assertThat(Tiers.offset(admin, EVENTS, OffsetSpec.earliestLocal())).isEqualTo(3);
             Path segment = dir.resolve("node2/events-0/00000000000000000003.log");
             assertThat(segment).exists();
             stop(2);
             start(2);
             eventually(() -> assertThat(segment).doesNotExist());
+            awaitLocalStart(admin, EVENTS, 15);
         }
+    }
+
+    private static void awaitUploaded(Admin admin, long endOffset) {
+        eventually(() -> assertThat(Tiers.offset(admin, EVENTS, OffsetSpec.latestTiered()))
+                .isEqualTo(endOffset - 1));
     }
 
     private static void createOnTwoNodes(Admin admin, String... settings) {

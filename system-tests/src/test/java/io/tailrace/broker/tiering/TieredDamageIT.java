@@ -10,6 +10,7 @@ import static io.tailrace.broker.tiering.Tiers.read;
 import static io.tailrace.broker.tiering.Tiers.topicSettings;
 import static io.tailrace.broker.tiering.Tiers.write;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.backups.Backups;
@@ -143,7 +144,8 @@ final class TieredDamageIT {
             try (KafkaConsumer<byte[], byte[]> consumer = node.consumer(EVENTS)) {
                 consumer.seek(EVENTS, 3);
                 eventually(() -> {
-                    assertThat(consumer.poll(Duration.ofMillis(100))).isEmpty();
+                    assertThatThrownBy(() -> consumer.poll(Duration.ofSeconds(1)))
+                            .hasMessageContaining("corrupt message when fetching offset 3");
                     assertThat(Backups.command(node, "tiering", "status")).contains(problem);
                     assertThat(dir.resolve("store")).isDirectoryRecursivelyContaining("glob:**/damaged/*.3-6");
                 });
@@ -178,7 +180,7 @@ final class TieredDamageIT {
         flipBit(object(6), 1_500);
         try (BrokerFixture node = start(new Backups(dir.resolve("backup")).settings())) {
             eventually(() -> assertThat(Backups.command(node, "backup", "status"))
-                    .contains("at offset 3, which is in the remote store"));
+                    .containsPattern("offsets 3 to 5 are missing, because the object .* is damaged"));
             assertThat(Backups.command(node, "tiering", "status")).containsPattern("offsets 3 to \\d .* is damaged");
         }
     }

@@ -2,10 +2,12 @@
 package io.tailrace.broker.backup;
 
 import io.tailrace.broker.backup.format.Extent;
+import io.tailrace.broker.backup.format.MissingRange;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.PartitionKey;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -83,8 +85,23 @@ sealed interface BackupCall {
      * @param extents the uploaded parts, which cover the range from its start without gaps, and may end before it does
      * @param compactedAt the highest high watermark at which a read found records removed by compaction; -1 if none did
      * @param lastChecksum the checksum of the last uploaded batch; 0 if unknown
+     * @param lost the records after the extents that no replica or remote store has, if they have caused the error
      */
-    record Reached(Errors error, List<Extent> extents, int lastEpoch, long compactedAt, long lastChecksum) {
+    record Reached(
+            Errors error,
+            List<Extent> extents,
+            int lastEpoch,
+            long compactedAt,
+            long lastChecksum,
+            Optional<MissingRange> lost) {
+
+        Reached(Errors error, List<Extent> extents, int lastEpoch, long compactedAt, long lastChecksum) {
+            this(error, extents, lastEpoch, compactedAt, lastChecksum, Optional.empty());
+        }
+
+        Reached withLoss(Optional<MissingRange> range) {
+            return new Reached(Errors.CORRUPT_MESSAGE, extents, lastEpoch, compactedAt, lastChecksum, range);
+        }
 
         Reached withError(Errors changed) {
             return new Reached(changed, extents, lastEpoch, compactedAt, lastChecksum);

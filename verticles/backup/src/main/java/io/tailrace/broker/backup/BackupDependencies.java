@@ -40,7 +40,8 @@ public record BackupDependencies(
         Function<ClusterImage, ConfigLayers> layers,
         NodeApis apis,
         MarkerGate markers,
-        Path spool) {
+        Path spool,
+        LostRecords lost) {
 
     private static final long CONTROLLER_TIMEOUT_MS = 10_000;
 

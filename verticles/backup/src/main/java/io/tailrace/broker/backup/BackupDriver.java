@@ -42,6 +42,7 @@ final class BackupDriver {
     private static final int INTERVALS_PER_LISTING = 6;
 
     private static final int NAMES_PER_PAGE = 1_000;
+    private static final int MAX_LISTED_RANGES = 20;
 
     /** The driver's access to the cluster's metadata and to background threads. */
     interface Host {
@@ -344,6 +345,11 @@ final class BackupDriver {
         if (verification.unrepaired() > 0) {
             faults.add("the newest point needs %d damaged or missing objects; the cluster uploads their records again"
                     .formatted(verification.unrepaired()));
+        }
+        List<String> skipped = catalog.missing(any -> true);
+        skipped.stream().limit(MAX_LISTED_RANGES).forEach(range -> faults.add("the backup lacks records: " + range));
+        if (skipped.size() > MAX_LISTED_RANGES) {
+            faults.add("the backup lacks " + (skipped.size() - MAX_LISTED_RANGES) + " more ranges of offsets");
         }
         if (pass != null && !pass.failure().isEmpty()) {
             faults.add("the backup cannot be read back: " + pass.failure());

@@ -9,6 +9,7 @@ import io.tailrace.broker.backup.format.BackupFolder;
 import io.tailrace.broker.backup.format.Catalog;
 import io.tailrace.broker.backup.format.Extent;
 import io.tailrace.broker.backup.format.Incident;
+import io.tailrace.broker.backup.format.MissingRange;
 import io.tailrace.broker.backup.format.ObjectId;
 import io.tailrace.broker.backup.format.PartitionCopy;
 import io.tailrace.broker.backup.format.PointName;
@@ -58,6 +59,9 @@ final class BackupRun {
      * tombstones, even if {@code delete.retention.ms} is shorter.
      */
     private static final long FIRST_COPY_MS = 3_600_000;
+
+    /** The number of intervals between two attempts to copy skipped records. */
+    private static final int INTERVALS_PER_FILL = 12;
 
     /** The maximum number of damaged objects that are logged at once. */
     private static final int MAX_LOGGED_OBJECTS = 10;
@@ -109,6 +113,8 @@ final class BackupRun {
     private final IncidentLog incidents;
     private Verification verification;
     private String lagReason = "";
+    private long nextFillMs = Long.MIN_VALUE;
+    private int fillTurn;
     private long lastTimeMs;
 
     /** @param known all catalogs of the folder, oldest first */
@@ -370,10 +376,16 @@ final class BackupRun {
             copies.put(key, copy);
             inherited.remove(key);
         }
-        if (reached.error() != Errors.NONE) {
-            boolean mayBeRemote = reached.error() == Errors.KAFKA_STORAGE_ERROR
-                    && cut.image().remote().log(key.topicId(), key.partition()) instanceof RemoteLog remote
-                    && copy.end() < remote.endOffset();
+        MissingRange lost = reached.lost().orElse(null);
+        if (lost != null && copy.end() < range.to()) {
+            copy = copy.skipping(Math.min(lost.to(), range.to()), lost.reason());
+            copies.put(key, copy);
+            LOG.error(
+                    "{}: the backup continues after a gap: {}",
+                    key.topicPartition(),
+                    copy.missing().getLast());
+        } else if (reached.error() != Errors.NONE) {
+            boolean mayBeRemote = reached.error() == Errors.KAFKA_STORAGE_ERROR && copy.end() < remoteEnd(key, cut);
             return Optional.of(key.topicPartition() + " cannot be read: " + reached.error()
                     + (mayBeRemote
                             ? " at offset " + copy.end() + ", which is in the remote store; see tailrace tiering status"
@@ -431,10 +443,18 @@ final class BackupRun {
     void rewrite(ClusterCut cut) throws IOException {
         long timeMs = nextTimeMs();
         Set<ObjectId> damaged = verification.damaged().keySet();
+        long nowMs = dependencies.steadyClock().getAsLong();
+        boolean fills = nowMs >= nextFillMs;
+        if (fills) {
+            nextFillMs = nowMs + INTERVALS_PER_FILL * dependencies.rules().intervalMs();
+            fillTurn++;
+        }
         List<Wanted> ranges = new ArrayList<>();
         copies.forEach((key, copy) -> Optional.ofNullable(rewrites.get(key))
                 .or(() -> verification.unrepaired() > 0 ? Rewrite.repair(copy, damaged, timeMs) : Optional.empty())
-                .or(() -> Rewrite.due(copy, isCompacted(key, cut), dependencies.slackBytes(), timeMs))
+                .or(() -> fills ? Rewrite.fill(copy, fillTurn, timeMs) : Optional.empty())
+                .or(() -> Rewrite.due(
+                        copy, isCompacted(key, cut), dependencies.slackBytes(), remoteEnd(key, cut), timeMs))
                 .filter(it -> !catalog().lagging().containsKey(key))
                 .ifPresent(it -> {
                     rewrites.put(key, it);
@@ -448,7 +468,11 @@ final class BackupRun {
         long budgetMs = verification.unrepaired() > 0 ? UPLOAD_BUDGET_MS : REWRITE_BUDGET_MS;
         RangeUploader.Results results = uploader.upload(ranges, cut, timeMs, budgetMs);
         results.reached().forEach((key, reached) -> {
-            Rewrite rewrite = requireNonNull(rewrites.remove(key)).continued(reached);
+            Rewrite rewrite =
+                    requireNonNull(rewrites.remove(key)).continued(reached).endedBy(reached);
+            if (rewrite.isFill() && rewrite.isDone()) {
+                nextFillMs = Long.MIN_VALUE; // more objects may be back
+            }
             if (rewrite.isInvalidatedBy(reached)) {
                 copies.computeIfPresent(key, (same, copy) -> rewrite.abandoned(copy));
             } else if (rewrite.isDone() || (reached.error() == Errors.NONE && rewrite.next() < rewrite.to())) {
@@ -458,6 +482,12 @@ final class BackupRun {
         if (!results.failures().isEmpty()) {
             throw new IOException(results.failures().getFirst());
         }
+    }
+
+    private static long remoteEnd(PartitionKey key, ClusterCut cut) {
+        return cut.image().remote().log(key.topicId(), key.partition()) instanceof RemoteLog remote
+                ? remote.endOffset()
+                : 0;
     }
 
     private Stream<Extent> extents() {

@@ -61,6 +61,7 @@ public final class BackupVerticle extends VerticleBase {
     private final Deadlines deadlines = new Deadlines();
     private final SecureRandom random = new SecureRandom();
     private final ShardLogs logs;
+    private final SavedRecords saved;
     private final ExecutorService workers = Executors.newCachedThreadPool(
             Thread.ofPlatform().name("tailrace-backup-worker-", 0).daemon().factory());
 
@@ -78,8 +79,13 @@ public final class BackupVerticle extends VerticleBase {
     public BackupVerticle(BackupRules rules, BackupDependencies services) {
         this.rules = rules;
         this.services = services;
-        this.logs = new ShardLogs(services.bus());
+        this.logs = new ShardLogs(services.bus(), services.lost());
+        this.saved = new SavedRecords(services, rules.intervalMs());
         this.status = new BackupStatus(rules, services.metadata());
+    }
+
+    public SavedRecords saved() {
+        return saved;
     }
 
     public BackupStatus status() {
@@ -160,6 +166,7 @@ public final class BackupVerticle extends VerticleBase {
 
     private Future<?> start(ObjectStore store) {
         folders = new FolderCache(store, rules.secret());
+        saved.start(folders());
         RestoreLoop restores = new RestoreLoop(
                 services,
                 new TopicFilling(services, folders(), deadlines),
@@ -288,7 +295,10 @@ public final class BackupVerticle extends VerticleBase {
             if (BackupSettings.of(services.metadata().image()).hasUsed(folder)) {
                 folder.store().requireFolder(folder.name());
             }
-            return new ExtentCopier(folder, logs, random, hasTime, ExtentCopier.OBJECT_BYTES).copy(request);
+            BackupCall.Uploaded uploaded =
+                    new ExtentCopier(folder, logs, random, hasTime, ExtentCopier.OBJECT_BYTES).copy(request);
+            saved.onUploaded(request, uploaded);
+            return uploaded;
         });
     }
 

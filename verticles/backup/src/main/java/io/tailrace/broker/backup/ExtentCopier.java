@@ -116,6 +116,10 @@ final class ExtentCopier {
     private Errors compareLastBatch(Wanted range) throws IOException {
         LeaderLogs.Fetched read =
                 logs.read(new Read.Part(range.partition(), range.from() - 1, READ_BYTES, range.leaderEpoch(), -1));
+        if (read.error() == Errors.CORRUPT_MESSAGE
+                && logs.lost(range.partition(), range.from() - 1).isPresent()) {
+            return Errors.NONE; // the backup has the only copy of that batch
+        }
         if (read.error() != Errors.NONE) {
             return read.error();
         }
@@ -137,7 +141,8 @@ final class ExtentCopier {
                 | Integer.toUnsignedLong(batches.getInt(batch.position() + DefaultRecordBatch.CRC_OFFSET));
     }
 
-    private static long end(Wanted range, Reached reached) {
+    /** Returns the offset up to which a range is uploaded. */
+    static long end(Wanted range, Reached reached) {
         return reached.extents().isEmpty()
                 ? range.from()
                 : reached.extents().getLast().to();
@@ -146,8 +151,11 @@ final class ExtentCopier {
     private Reached copyNext(Wanted range, Reached before, long timeMs) throws IOException {
         long from = end(range, before);
         int maxBytes = from < range.to() ? READ_BYTES : Read.Part.THROTTLED;
-        LeaderLogs.Fetched read =
-                logs.read(new Read.Part(range.partition(), from, maxBytes, range.leaderEpoch(), before.lastEpoch()));
+        Read.Part part = new Read.Part(range.partition(), from, maxBytes, range.leaderEpoch(), before.lastEpoch());
+        LeaderLogs.Fetched read = logs.read(part);
+        if (read.error() == Errors.CORRUPT_MESSAGE) {
+            return before.withLoss(logs.lost(range.partition(), from));
+        }
         if (read.error() != Errors.NONE || from >= range.to()) {
             return before.withError(read.error());
         }
@@ -159,6 +167,7 @@ final class ExtentCopier {
         batch.over(read.batches());
         while (batch.next() && batch.baseOffset() < range.to()) {
             if (BatchChecks.integrity(batch) != BatchVerdict.VALID || batch.nextOffset() <= next) {
+                logs.reportCorrupt(part);
                 return before.withError(Errors.CORRUPT_MESSAGE);
             }
             isCompacted |= batch.baseOffset() > next || batch.recordCount() <= batch.lastOffsetDelta();

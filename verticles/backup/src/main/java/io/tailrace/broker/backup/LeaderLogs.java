@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup;
 
+import io.tailrace.broker.backup.format.MissingRange;
+import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Blocking reads of the logs that a node leads. */
@@ -17,4 +20,12 @@ interface LeaderLogs {
 
     /** Reads about a megabyte. */
     Fetched read(Read.Part part) throws IOException;
+
+    /** After a read has returned CORRUPT_MESSAGE, returns the range around its offset that no replica or store has. */
+    default Optional<MissingRange> lost(PartitionKey partition, long offset) {
+        return Optional.empty();
+    }
+
+    /** Reports that a read has returned a corrupt batch, so that an intact replica takes over. */
+    default void reportCorrupt(Read.Part part) throws IOException {}
 }

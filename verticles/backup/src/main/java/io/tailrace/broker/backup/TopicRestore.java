@@ -94,8 +94,12 @@ record TopicRestore(
                 .mapToLong(PartitionCopy::bytes)
                 .sum();
         boolean canWait = !request.token().isEmpty();
-        check(point, old, findings, bytes <= ALWAYS_CHECKED_BYTES || (canWait && (dryRun || isPartial)));
+        boolean readsAll = bytes <= ALWAYS_CHECKED_BYTES || (canWait && (dryRun || isPartial));
+        check(point, old, findings, readsAll);
         List<String> missing = new ArrayList<>(findings.missing());
+        if (!readsAll) {
+            missing.addAll(point.catalog().missing(key -> key.topicId().equals(old.id())));
+        }
         if (!missing.isEmpty() && !isPartial) {
             throw new IOException(
                     "the point " + point.time() + " is damaged. Restore all that is readable with --partial,"

@@ -31,6 +31,9 @@ final class PartitionReader {
 
     private static final ReadVerdict OFFLINE = new ReadVerdict.Refused(Errors.KAFKA_STORAGE_ERROR);
 
+    /** Clients retry KAFKA_STORAGE_ERROR in silence. They pass this error to the application, with the offset. */
+    private static final ReadVerdict LOST = new ReadVerdict.Refused(Errors.CORRUPT_MESSAGE);
+
     private final BooleanSupplier inTouch;
     private final boolean followersServe;
     private final ShardLog shardLog;
@@ -82,9 +85,12 @@ final class PartitionReader {
             if (part.fetchOffset() == log.logStartOffset()) {
                 return ReadVerdict.Served.FROM_THE_LOG;
             }
-            return part.fetchOffset() < remote.endOffset()
-                    ? ReadVerdict.Served.FROM_THE_STORE
-                    // The offset was uploaded, but this follower's metadata does not show that yet.
+            if (part.fetchOffset() < remote.endOffset()) {
+                return ReadVerdict.Served.FROM_THE_STORE;
+            }
+            return LogHoles.isLastCopy(partition, log.logStartOffset())
+                    ? LOST
+                    // Another replica has the offset, or this follower's metadata does not show its upload yet.
                     : new ReadVerdict.Refused(Errors.OFFSET_NOT_AVAILABLE);
         }
         if (part.lastFetchedEpoch() >= 0) {
@@ -193,7 +199,8 @@ final class PartitionReader {
             HostedPartition partition = hosted[i];
             boolean isRemote = verdicts[i] == ReadVerdict.Served.FROM_THE_STORE;
             RemoteBatches remote = isRemote ? downloads.batches(i) : null;
-            ReadVerdict verdict = isRemote && downloads.hasFailed(i) ? OFFLINE : verdicts[i];
+            ReadVerdict verdict =
+                    isRemote && downloads.hasFailed(i) ? (downloads.isLost(i) ? LOST : OFFLINE) : verdicts[i];
             boolean isPostponed = postponed.get(i) || (isRemote && remote == null);
             results[i] = partition == null
                     ? withoutLog(request, verdict)
@@ -277,6 +284,17 @@ final class PartitionReader {
         // A disk failure must not be reported as OFFSET_OUT_OF_RANGE, because the consumer would reset its position
         // and might skip records.
         Errors error = found instanceof LogRead.OutOfRange ? Errors.OFFSET_OUT_OF_RANGE : Errors.KAFKA_STORAGE_ERROR;
+        if (remote == null
+                && found instanceof LogRead.Records next
+                && (next.isEmpty() ? first : next.baseOffset() > part.fetchOffset())
+                && isInHole(partition, part, request, next)) {
+            next.release();
+            budget.giveBack(granted);
+            if (first) {
+                budget.releaseFirst();
+            }
+            return Read.Result.refused(LogHoles.error(partition, part.fetchOffset(), request.follower() != null));
+        }
         // Unless the read is the first, it may be empty merely because the response is full.
         if ((request.isChecked() || request.follower() != null)
                 && found instanceof LogRead.Records unchecked
@@ -324,6 +342,16 @@ final class PartitionReader {
                 partition.startOffset(request),
                 aborted,
                 null);
+    }
+
+    /** Releases the records if it throws. */
+    private static boolean isInHole(HostedPartition partition, Read.Part part, Read request, LogRead.Records records) {
+        try {
+            return LogHoles.blocks(partition, part.fetchOffset(), request.follower() != null);
+        } catch (StorageException unreadable) {
+            records.release();
+            throw unreadable;
+        }
     }
 
     private static List<Read.AbortedTransaction> aborted(

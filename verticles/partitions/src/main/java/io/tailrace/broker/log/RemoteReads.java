@@ -53,6 +53,7 @@ final class RemoteReads {
 
         private final Map<Integer, RemoteBatches> batches = new HashMap<>(0);
         private final BitSet failed = new BitSet(0);
+        private final BitSet lost = new BitSet(0);
 
         @Nullable
         RemoteBatches batches(int part) {
@@ -61,6 +62,11 @@ final class RemoteReads {
 
         boolean hasFailed(int part) {
             return failed.get(part);
+        }
+
+        /** Returns true if the download has failed, and no replica or backup has the records either. */
+        boolean isLost(int part) {
+            return lost.get(part);
         }
 
         void release() {
@@ -110,12 +116,23 @@ final class RemoteReads {
                         }
                     }));
         });
-        return await(done, request.acceptsDelay() ? FETCH_WAIT_MS : MAX_WAIT_MS).map(over -> {
+        boolean waitsLong = !request.acceptsDelay()
+                && !parts.stream().allMatch(i -> isLost(request.parts().get(i)));
+        return await(done, waitsLong ? MAX_WAIT_MS : FETCH_WAIT_MS).map(over -> {
+            downloads.failed.stream()
+                    .filter(i -> Objects.requireNonNull(hosted[i]).leader().isLeading()
+                            && isLost(request.parts().get(i)))
+                    .forEach(downloads.lost::set);
             if (!request.acceptsDelay()) {
                 downloads.failed.or(missing);
             }
             return downloads;
         });
+    }
+
+    private boolean isLost(Read.Part part) {
+        return store.filter(it -> it.isLost(part.partition(), part.fetchOffset()))
+                .isPresent();
     }
 
     /**

@@ -31,8 +31,17 @@ public interface RemoteStore {
     /** Returns the first record whose timestamp is at least {@code timestampMs}. */
     Future<Optional<TimestampedOffset>> search(PartitionKey partition, RemoteLog log, long timestampMs);
 
+    /** Returns true if the offset is in neither the store, nor a replica, nor the backup, as far as this leader knows. */
+    boolean isLost(PartitionKey partition, long offset);
+
     /**
-     * Checks the objects of an offset range in order, and writes a missing or damaged one again from the local log.
+     * Returns the first uploaded offset whose local copy is still needed, by the backup or because another replica has
+     * not found the store. Returns {@link Long#MAX_VALUE} if there is none.
+     */
+    long neededFrom(PartitionKey partition, RemoteLog log);
+
+    /**
+     * Checks the objects of an offset range in order, and writes a missing or damaged one again.
      * Returns the offset up to which they are good. It may stop early, so that other partitions get their turn.
      *
      * @param isFull whether to read the records too, and not only each object's index

@@ -6,6 +6,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.ReadForUpload;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.log.LogRead;
+import io.tailrace.log.MissingSegments;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.TieredSegments;
 import io.tailrace.log.disk.StorageException;
@@ -44,6 +45,7 @@ final class TieredLogs {
     /** The partitions whose objects are being checked. */
     private final Set<PartitionKey> confirming = new HashSet<>();
 
+    private final LogHoles holes = new LogHoles();
     private boolean isStopped;
 
     TieredLogs(Context shard, HostedPartitions partitions, Optional<RemoteStore> store) {
@@ -118,7 +120,7 @@ final class TieredLogs {
         return moves;
     }
 
-    /** Returns true if {@link #retain} may delete records that the local retention would keep. It loads no log. */
+    /** Returns true if {@link #retain} has work besides the local retention. It loads no log. */
     boolean mayDelete(PartitionKey key, PartitionLog log, long nowMs) {
         RemoteLog remote = partitions.remoteLog(key);
         if (remote == null || !log.isOnline()) {
@@ -126,7 +128,9 @@ final class TieredLogs {
         }
         HostedPartition open = partitions.hosted(key);
         long leaderStart = open == null || open.leader().isLeading() ? 0 : open.leaderStartOffset();
-        return log.logStartOffset() < Math.min(remote.endOffset(), log.isDiskLow(nowMs) ? Long.MAX_VALUE : leaderStart);
+        return !holes.isSearched(log)
+                || log.logStartOffset()
+                        < Math.min(remote.endOffset(), log.isDiskLow(nowMs) ? Long.MAX_VALUE : leaderStart);
     }
 
     /** Deletes the local records that {@link LocalDeletion} allows. Uploaded ones go when the store has responded. */
@@ -141,7 +145,8 @@ final class TieredLogs {
         if (remote == null || store.isEmpty() || confirming.contains(key)) {
             return;
         }
-        LocalDeletion rule = rule(partition, remote, nowMs);
+        long holeEnd = holes.search(partition, remote);
+        LocalDeletion rule = rule(partition, remote, holeEnd, nowMs);
         long from = log.logStartOffset();
         if (rule.unwantedEnd() > from) {
             confirming.add(key);
@@ -152,26 +157,34 @@ final class TieredLogs {
                         // The store reports its failures, and the next round tries again.
                         if (confirmed.succeeded() && confirmed.result() > from && !isStopped) {
                             onConfirmed(
-                                    partition, remote.generation(), Math.min(confirmed.result(), rule.unwantedEnd()));
+                                    partition,
+                                    remote.generation(),
+                                    holeEnd,
+                                    Math.min(confirmed.result(), rule.unwantedEnd()));
                         }
                     }));
         }
     }
 
-    private static LocalDeletion rule(HostedPartition partition, RemoteLog remote, long nowMs) {
+    private LocalDeletion rule(HostedPartition partition, RemoteLog remote, long holeEnd, long nowMs) {
         PartitionLog log = partition.log();
+        long neededFrom = partition.leader().isLeading()
+                ? store.orElseThrow().neededFrom(partition.key(), remote)
+                : Long.MAX_VALUE;
+        long releasedEnd = LocalDeletion.releasedEnd(remote, neededFrom, log.isDiskLow(nowMs));
         long highWatermark = partition.leader().highWatermark();
         return new LocalDeletion(
                 remote,
                 highWatermark,
-                TieredSegments.expiredEnd(log, remote.endOffset(), highWatermark, nowMs),
+                TieredSegments.expiredEnd(log, releasedEnd, highWatermark, nowMs),
+                holeEnd,
                 partition.leader().isLeading(),
                 partition.leaderStartOffset(),
                 log.isDiskLow(nowMs));
     }
 
     @SuppressWarnings("ReferenceEquality") // a partition that was opened again may have another log
-    private void onConfirmed(HostedPartition partition, long generation, long goodEnd) {
+    private void onConfirmed(HostedPartition partition, long generation, long holeEnd, long goodEnd) {
         RemoteLog remote = partition.remote();
         PartitionLog log = partition.log();
         if (partitions.hosted(partition.key()) != partition
@@ -182,8 +195,8 @@ final class TieredLogs {
         }
         long nowMs = SteadyClock.nowMs();
         try {
-            LocalDeletion rule = rule(partition, remote, nowMs);
-            log.advanceLogStart(Math.min(goodEnd, rule.followedEnd()));
+            LocalDeletion rule = rule(partition, remote, holeEnd, nowMs);
+            log.advanceLogStart(Math.min(goodEnd, rule.skippedEnd()));
             deleteSegments(partition, Math.max(log.logStartOffset(), Math.min(goodEnd, rule.unwantedEnd())), nowMs);
         } catch (StorageException offline) {
             LOG.error("{}: retention failed", log.topicPartition(), offline);
@@ -204,28 +217,6 @@ final class TieredLogs {
         }
     }
 
-    /**
-     * Marks a leader's log as corrupt if it starts after the uploaded records, and a follower has the records in
-     * between. That follower then leads, and this log is copied again. If no follower has them, another leader would
-     * not help.
-     */
-    private static void checkForGap(HostedPartition partition) {
-        RemoteLog remote = partition.remote();
-        long localStart = partition.log().logStartOffset();
-        if (remote == null || localStart <= remote.endOffset() || partition.isMirrored() || partition.isCorrupt()) {
-            return;
-        }
-        long lowest = partition.leader().lowWatermark(localStart);
-        if (lowest >= 0 && lowest < localStart) {
-            LOG.error(
-                    "{}: the local log lacks offsets {} to {}, which are not uploaded; another replica has to lead",
-                    partition.log().topicPartition(),
-                    remote.endOffset(),
-                    localStart - 1);
-            partition.foundCorrupt();
-        }
-    }
-
     static DescribeSegments.Reply describe(DescribeSegments request, HostedPartitions partitions, long nowMs) {
         partitions.shardLog().makeRoom(0);
         HostedPartition partition = partitions.find(request.partition(), nowMs);
@@ -237,10 +228,17 @@ final class TieredLogs {
         PartitionLog log = partition.log();
         long highWatermark = partition.leader().highWatermark();
         try {
-            checkForGap(partition);
+            RemoteLog remote = partition.remote();
+            if (remote != null
+                    && log.logStartOffset() > remote.endOffset()
+                    && LogHoles.hasFullerPeer(partition, remote)) {
+                LogHoles.reportLoss(partition, log.logStartOffset());
+            }
+            // For uploads, the log starts after a hole that they have reached.
+            long holeEnd = remote == null ? MissingSegments.NONE : MissingSegments.holeEnd(log, request.fromOffset());
             return new DescribeSegments.Reply(
                     Errors.NONE,
-                    log.logStartOffset(),
+                    Math.max(log.logStartOffset(), holeEnd),
                     log.lastStableOffset(highWatermark),
                     highWatermark,
                     TieredSegments.from(log, request.fromOffset(), nowMs),
@@ -267,6 +265,7 @@ final class TieredLogs {
             long end = Math.min(
                     request.toExclusive(),
                     log.lastStableOffset(partition.leader().highWatermark()));
+            end = Math.min(end, MissingSegments.nextHole(log, request.fromOffset()));
             for (int maxBytes = request.maxBytes(); ; maxBytes /= 4) {
                 if (!(log.read(request.fromOffset(), maxBytes, end, true) instanceof LogRead.Records found)) {
                     return ReadForUpload.Reply.refused(

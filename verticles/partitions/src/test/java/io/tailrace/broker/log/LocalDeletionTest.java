@@ -19,6 +19,21 @@ class LocalDeletionTest {
         assertThat(LocalDeletion.orderedEnd(REMOTE, 5)).isEqualTo(5);
     }
 
+    @Test
+    void neededRecordsStayUnlessTheDiskIsLow() {
+        assertThat(LocalDeletion.releasedEnd(REMOTE, 20, false)).isEqualTo(20);
+        assertThat(LocalDeletion.releasedEnd(REMOTE, 20, true)).isEqualTo(50);
+        assertThat(LocalDeletion.releasedEnd(REMOTE, Long.MAX_VALUE, false)).isEqualTo(50);
+    }
+
+    @Test
+    void theUploadedRecordsBeforeAHoleGoAfterAFullCheck() {
+        LocalDeletion rule = new LocalDeletion(REMOTE, 90, 0, 70, false, 0, false);
+
+        assertThat(rule.unwantedEnd()).isEqualTo(50);
+        assertThat(rule.needsFullCheck()).isTrue();
+    }
+
     @ParameterizedTest(name = "{0}")
     @CsvSource({
         "a leader applies its retention,              90, 30, true,  40, false, 30, true",
@@ -37,7 +52,8 @@ class LocalDeletionTest {
             boolean isDiskLow,
             long unwantedEnd,
             boolean needsFullCheck) {
-        LocalDeletion rule = new LocalDeletion(REMOTE, highWatermark, expiredEnd, isLeading, leaderStart, isDiskLow);
+        LocalDeletion rule =
+                new LocalDeletion(REMOTE, highWatermark, expiredEnd, -1, isLeading, leaderStart, isDiskLow);
 
         assertThat(rule.unwantedEnd()).as(name).isEqualTo(unwantedEnd);
         assertThat(rule.needsFullCheck()).isEqualTo(needsFullCheck);

@@ -67,6 +67,14 @@ final class LedPartition {
         UPLOAD
     }
 
+    /** The result of a survey. */
+    private enum Verdict {
+        CURRENT,
+        AHEAD,
+        /** The local log cannot be compared with the store yet. */
+        UNDECIDED
+    }
+
     private final PartitionKey key;
     private final int leaderEpoch;
     private final Services services;
@@ -97,7 +105,7 @@ final class LedPartition {
     private long sweptStartOffset = -1;
     private boolean hasFailedUpload;
     private long lagBytes;
-    private @Nullable String gap;
+    private TieringStatus.@Nullable Loss gap;
 
     LedPartition(PartitionKey key, int leaderEpoch, RemoteStorageConfig config, Services services) {
         this.key = key;
@@ -129,9 +137,8 @@ final class LedPartition {
         return new TieringReport.Totals(remote == null ? 0 : remote.bytes(), lagBytes, lagMs, damaged);
     }
 
-    /** Describes the records that this leader has lost before their upload. Returns null if there are none. */
-    @Nullable
-    String gap() {
+    /** Returns the records that this leader has lost before their upload, or null if there are none. */
+    TieringStatus.@Nullable Loss gap() {
         return gap;
     }
 
@@ -205,12 +212,12 @@ final class LedPartition {
             return Future.succeededFuture(false);
         }
         return exclusively(() -> {
-            Future<Void> step = start(kind);
+            Future<?> step = start(kind);
             return step == null ? Future.succeededFuture(false) : step.map(true).otherwise(false);
         });
     }
 
-    private @Nullable Future<Void> start(Transfer kind) {
+    private @Nullable Future<?> start(Transfer kind) {
         TieringPlan plan = plan();
         if (plan != null && kind == Transfer.SURVEY && !isSurveyed) {
             return survey(plan);
@@ -268,9 +275,11 @@ final class LedPartition {
         }
         setLag(dueSegments(plan));
         gap = plan.hasGap()
-                ? key.topicPartition() + ": offsets " + plan.remote().endOffset() + " to "
-                        + (plan.local().localStartOffset() - 1)
-                        + " are neither in the remote store nor in the leader's log"
+                ? new TieringStatus.Loss(
+                        key,
+                        plan.remote().endOffset(),
+                        plan.local().localStartOffset(),
+                        "their segment was lost before its upload")
                 : null;
         if (plan.remote().startOffset() > sweptStartOffset) {
             sweepSoon();
@@ -321,13 +330,19 @@ final class LedPartition {
                 && !dueSegments(plan).isEmpty();
     }
 
-    private Future<Void> survey(TieringPlan plan) {
+    private Future<?> survey(TieringPlan plan) {
         RemoteLog remote = plan.remote();
         LogFolder logFolder = LogFolder.of(key, remote);
         return inStore(folder -> new StoreAhead(folder).hasLaterObjects(logFolder, remote, leaderEpoch))
-                .compose(seemsAhead -> seemsAhead ? markAhead(remote) : Future.succeededFuture())
-                .onSuccess(done -> {
-                    isSurveyed = true;
+                .compose(isLater -> isLater ? Future.succeededFuture(Verdict.AHEAD) : checkNextObject(plan, logFolder))
+                .compose(verdict ->
+                        verdict == Verdict.AHEAD ? markAhead(remote).map(verdict) : Future.succeededFuture(verdict))
+                .onSuccess(verdict -> {
+                    isSurveyed = verdict != Verdict.UNDECIDED;
+                    if (!isSurveyed) {
+                        local = null;
+                        nextUploadMs = SteadyClock.nowMs() + RETRY_MS;
+                    }
                     dependencies.status().succeeded(TieringStatus.Operation.CHECK, key.topicPartition());
                     dependencies.status().succeeded(TieringStatus.Operation.UPLOAD, key.topicPartition());
                 })
@@ -336,6 +351,37 @@ final class LedPartition {
                     boolean delaysUpload = !dueSegments(plan).isEmpty();
                     failed(delaysUpload ? TieringStatus.Operation.UPLOAD : TieringStatus.Operation.CHECK, cause);
                 });
+    }
+
+    /**
+     * Looks at an unlisted object that continues the remote log. A failed upload has left it if the local log has the
+     * same batches. Otherwise it is the only copy of records from a later state of the cluster.
+     */
+    private Future<Verdict> checkNextObject(TieringPlan plan, LogFolder logFolder) {
+        return inStore(folder -> new StoreAhead(folder).nextObject(logFolder, plan.remote()))
+                .compose(next -> {
+                    if (next.isEmpty() || plan.hasGap()) {
+                        return Future.succeededFuture(next.isEmpty() ? Verdict.CURRENT : Verdict.UNDECIDED);
+                    }
+                    RemoteSpan span = next.get().span();
+                    if (span.endOffset() > plan.local().lastStableOffset()) {
+                        long logEnd = plan.local().segments().getLast().endOffset();
+                        return Future.succeededFuture(span.endOffset() > logEnd ? Verdict.AHEAD : Verdict.UNDECIDED);
+                    }
+                    return new LocalBatches(dependencies, key, span)
+                            .use(reads -> inStore(folder -> LocalBatches.blocksOf(reads)
+                                    .equals(next.get().blocks())))
+                            .compose(isSame ->
+                                    isSame ? Future.succeededFuture(Verdict.CURRENT) : confirmDifference(span));
+                });
+    }
+
+    /** The local log may also have lacked the batches because it has failed or has lost a segment. */
+    private Future<Verdict> confirmDifference(RemoteSpan span) {
+        return ask(new DescribeSegments(key, leaderEpoch, span.endOffset() - 1))
+                .map(reply -> reply.error() == Errors.NONE && reply.localStartOffset() < span.endOffset()
+                        ? Verdict.AHEAD
+                        : Verdict.UNDECIDED);
     }
 
     /** The request changes nothing, but the controller refuses it if another leader has made the later uploads. */

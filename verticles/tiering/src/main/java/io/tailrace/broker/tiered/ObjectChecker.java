@@ -6,12 +6,13 @@ import io.tailrace.broker.store.Deadlines;
 import io.tailrace.broker.tiered.ClusterFolder.Located;
 import io.tailrace.broker.tiered.ObjectHealth.Damage;
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.bus.ReadForUpload;
 import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.RemoteSpan;
+import io.tailrace.log.disk.Disk;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -23,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks remote objects, and writes a missing or damaged one again if this node still has its records. It runs on
- * leaders and followers. Use it from one Vert.x context.
+ * Checks remote objects, and has {@link ObjectRepair} write a missing or damaged one again. It runs on leaders and
+ * followers. Use it from one Vert.x context.
  */
 final class ObjectChecker {
     /** As many as there are uploads, so that checks keep up with them. */
@@ -40,6 +41,8 @@ final class ObjectChecker {
     private final TieringDependencies dependencies;
     private final StoreThreads threads;
     private final ObjectHealth health;
+    private final ObjectRepair repair;
+    private final BackupHold backupHold = new BackupHold();
 
     /** The partitions that have a check in flight. One at a time keeps two repairs of an object apart. */
     private final Set<PartitionKey> busy = new HashSet<>();
@@ -47,11 +50,20 @@ final class ObjectChecker {
     private final AtomicLong verifiedBytes = new AtomicLong();
     private boolean isRechecking;
 
-    ObjectChecker(TieringSettings settings, TieringDependencies dependencies, StoreThreads threads) {
+    ObjectChecker(
+            Vertx vertx, TieringSettings settings, TieringDependencies dependencies, StoreThreads threads, Disk disk) {
         this.settings = settings;
         this.dependencies = dependencies;
         this.threads = threads;
         this.health = dependencies.status().health();
+        this.repair = new ObjectRepair(vertx, settings, dependencies, threads, disk);
+    }
+
+    /** Implements {@link io.tailrace.broker.log.RemoteStore#neededFrom}. Any thread may call this. */
+    long neededFrom(PartitionKey key, RemoteLog log) {
+        long forBackup = backupHold.neededFrom(
+                key, log.endOffset(), dependencies.backup().copiedEnd(key), SteadyClock.nowMs());
+        return repair.peers().haveStore(key) ? forBackup : 0;
     }
 
     /** Implements {@link io.tailrace.broker.log.RemoteStore#confirm}. The result always succeeds. */
@@ -75,12 +87,14 @@ final class ObjectChecker {
 
     /** Forgets the damage of deleted records, and checks the other damaged ranges when they are due. */
     void tick() {
+        repair.peers().tick();
+        backupHold.forgetIf(key -> !isLeading(key));
         RemoteImage image = dependencies.metadata().image().remote();
         List<Damage> due = new ArrayList<>();
         for (Damage damage : health.damages()) {
             if (damage.isObsolete(image)) {
                 health.remove(damage);
-            } else if (damage.nextCheckMs() <= SteadyClock.nowMs() && due.size() < MAX_OBJECTS_PER_CALL) {
+            } else if (isDue(damage) && due.size() < MAX_OBJECTS_PER_CALL) {
                 due.add(damage);
             }
         }
@@ -92,6 +106,11 @@ final class ObjectChecker {
             }
             all.onComplete(done -> isRechecking = false);
         }
+    }
+
+    /** A new leader does not wait, because it has more sources than it had as a follower. */
+    private boolean isDue(Damage damage) {
+        return damage.nextCheckMs() <= SteadyClock.nowMs() || (!damage.isLost() && isLeading(damage.partition()));
     }
 
     private Future<Long> recheck(Damage damage) {
@@ -110,16 +129,17 @@ final class ObjectChecker {
                 || offset < log.startOffset()
                 || offset >= log.endOffset()
                 || health.find(key, log.generation(), offset, offset + 1)
-                        .filter(known -> known.nextCheckMs() > SteadyClock.nowMs())
+                        .filter(known -> !isDue(known))
                         .isPresent()
                 || !busy.add(key)) {
             return Future.succeededFuture(offset);
         }
+        boolean isLeading = isLeading(key);
         return inStore(folder -> inspect(folder, key, log, offset, isFull))
                 .compose(found -> found.damage() == null
                         ? Future.succeededFuture(found)
-                        : repair(key, log, found.object(), found.damage()))
-                .compose(found -> record(key, log, found)
+                        : repair(key, log, found.object(), found.damage(), isLeading))
+                .compose(found -> record(key, log, found, isLeading)
                         .map(found.damage() == null ? found.object().span().endOffset() : offset))
                 .onSuccess(next -> dependencies.status().succeeded(TieringStatus.Operation.CHECK, key.topicPartition()))
                 .onFailure(cause ->
@@ -165,48 +185,21 @@ final class ObjectChecker {
     }
 
     /** Returns a finding without damage if the object has been written again. */
-    private Future<Finding> repair(PartitionKey key, RemoteLog log, Located object, String damage) {
-        RemoteSpan span = object.span();
-        if (span.isGroup()) {
-            return Future.succeededFuture(new Finding(object, damage));
-        }
-        List<ReadForUpload.Reply> reads = new ArrayList<>();
-        return readLocal(key, span.startOffset(), span, reads)
-                .compose(isComplete -> !isComplete
-                        ? Future.succeededFuture(new Finding(object, damage))
-                        : inStore(folder -> {
-                            new ObjectWriter(folder, LogFolder.of(key, log), dependencies::yieldToSyncs)
-                                    .rewrite(object, reads);
-                            LOG.warn("{}: {}; it has been uploaded again", key.topicPartition(), damage);
-                            dependencies.status().uploaded(span.bytes());
-                            return new Finding(object, null);
-                        }))
-                .otherwise(cause ->
-                        new Finding(object, damage + ", and cannot be uploaded again: " + Deadlines.reason(cause)))
-                .andThen(done -> reads.forEach(read -> read.records().release()));
+    private Future<Finding> repair(PartitionKey key, RemoteLog log, Located object, String damage, boolean isLeading) {
+        return object.span().isGroup()
+                ? Future.succeededFuture(new Finding(object, damage))
+                : repair.repair(key, log, object, damage, isLeading)
+                        .map(left -> new Finding(object, left.orElse(null)));
     }
 
-    /** Collects the local batches of an object, which may lie in several segments. Returns false if some are gone. */
-    private Future<Boolean> readLocal(PartitionKey key, long from, RemoteSpan span, List<ReadForUpload.Reply> reads) {
-        if (from >= span.endOffset()) {
-            return Future.succeededFuture(true);
-        }
-        ReadForUpload request = new ReadForUpload(
-                key,
-                ReadForUpload.ANY_REPLICA,
-                from,
-                span.endOffset(),
-                span.object().recordBytes());
-        return dependencies.bus().ask(dependencies.bus().shardOf(key), request).compose(read -> {
-            reads.add(read);
-            return read.records().isEmpty()
-                    ? Future.succeededFuture(false)
-                    : readLocal(key, read.records().endOffset(), span, reads);
-        });
+    private boolean isLeading(PartitionKey key) {
+        return key.in(dependencies.metadata().image())
+                .filter(it -> it.leader() == dependencies.nodeId())
+                .isPresent();
     }
 
     /** Updates the known damage, in memory and in the store. */
-    private Future<?> record(PartitionKey key, RemoteLog log, Finding found) {
+    private Future<?> record(PartitionKey key, RemoteLog log, Finding found, boolean isLeading) {
         RemoteSpan span = found.object().span();
         LogFolder logFolder = LogFolder.of(key, log);
         Damage known = health.find(key, log.generation(), span.startOffset(), span.endOffset())
@@ -221,7 +214,7 @@ final class ObjectChecker {
                     });
         }
         long nextCheckMs = SteadyClock.nowMs() + Math.min(settings.retentionCheckMs(), settings.sweepIntervalMs());
-        Damage damage = Damage.of(key, log.generation(), span, found.damage(), nextCheckMs);
+        Damage damage = Damage.of(key, log.generation(), span, found.damage(), nextCheckMs, isLeading);
         if (damage.isObsolete(dependencies.metadata().image().remote())) {
             return Future.succeededFuture();
         }

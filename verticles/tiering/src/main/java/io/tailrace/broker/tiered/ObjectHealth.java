@@ -24,6 +24,7 @@ final class ObjectHealth {
      *
      * @param objects the number of objects in the range
      * @param nextCheckMs when to look at the range again, on the steady clock
+     * @param isLost true if this node, as the leader, has found no copy from which to write the objects again
      */
     record Damage(
             PartitionKey partition,
@@ -32,8 +33,27 @@ final class ObjectHealth {
             long endOffset,
             long objects,
             String cause,
-            long nextCheckMs) {
-        static Damage of(PartitionKey partition, long generation, RemoteSpan span, String cause, long nextCheckMs) {
+            long nextCheckMs,
+            boolean isLost) {
+        /** Creates damage that no repair has been tried for. */
+        Damage(
+                PartitionKey partition,
+                long generation,
+                long startOffset,
+                long endOffset,
+                long objects,
+                String cause,
+                long nextCheckMs) {
+            this(partition, generation, startOffset, endOffset, objects, cause, nextCheckMs, false);
+        }
+
+        static Damage of(
+                PartitionKey partition,
+                long generation,
+                RemoteSpan span,
+                String cause,
+                long nextCheckMs,
+                boolean isLost) {
             return new Damage(
                     partition,
                     generation,
@@ -41,7 +61,8 @@ final class ObjectHealth {
                     span.endOffset(),
                     span.objectCount(),
                     cause,
-                    nextCheckMs);
+                    nextCheckMs,
+                    isLost);
         }
 
         String describe() {
@@ -82,7 +103,7 @@ final class ObjectHealth {
 
     /** Records damage that is to be checked at once, unless it is known. */
     void suspect(PartitionKey partition, long generation, RemoteSpan span, String cause) {
-        suspect(Damage.of(partition, generation, span, cause, Long.MIN_VALUE));
+        suspect(Damage.of(partition, generation, span, cause, Long.MIN_VALUE, false));
     }
 
     synchronized void suspect(Damage damage) {

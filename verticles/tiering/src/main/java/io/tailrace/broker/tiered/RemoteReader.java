@@ -91,7 +91,7 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
     public Future<?> start() {
         threads = newThreads("tailrace-remote-download", THREADS);
         checkThreads = newThreads("tailrace-remote-check", ObjectChecker.THREADS);
-        checker = new ObjectChecker(settings, dependencies, checkThreads);
+        checker = new ObjectChecker(vertx, settings, dependencies, checkThreads, disk);
         RemoteScrub scrub = new RemoteScrub(settings, dependencies, checker);
         tickId = Metronome.setPeriodic(vertx, TICK_MS, () -> {
             checker.tick();
@@ -108,6 +108,17 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
     public Future<?> stop() {
         vertx.cancelTimer(tickId);
         return Future.join(threads.close(), checkThreads.close()).andThen(closed -> blocks.evictTo(0));
+    }
+
+    @Override
+    public boolean isLost(PartitionKey partition, long offset) {
+        return status.loss(partition, offset, dependencies.metadata().image().remote())
+                .isPresent();
+    }
+
+    @Override
+    public long neededFrom(PartitionKey partition, RemoteLog log) {
+        return checker.neededFrom(partition, log);
     }
 
     @Override

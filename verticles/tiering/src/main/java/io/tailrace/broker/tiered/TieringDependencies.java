@@ -31,7 +31,8 @@ public record TieringDependencies(
         Function<ClusterImage, ConfigLayers> layers,
         Supplier<ObjectStore> stores,
         SyncPriority priority,
-        TieringStatus status) {
+        TieringStatus status,
+        BackupCopy backup) {
     private static final long CONTROLLER_TIMEOUT_MS = 10_000;
 
     /**

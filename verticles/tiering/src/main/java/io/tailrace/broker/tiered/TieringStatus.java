@@ -2,6 +2,9 @@
 package io.tailrace.broker.tiered;
 
 import io.tailrace.broker.store.Deadlines;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.RemoteImage;
+import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.protocol.TieringReport.Totals;
 import io.tailrace.protocol.time.SteadyClock;
@@ -10,6 +13,7 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
@@ -49,6 +53,18 @@ public final class TieringStatus {
         }
     }
 
+    /**
+     * Records of a partition that its leader has found nowhere.
+     *
+     * @param endOffset exclusive
+     */
+    public record Loss(PartitionKey partition, long startOffset, long endOffset, String cause) {
+        private String describeGap() {
+            return partition.topicPartition() + ": offsets " + startOffset + " to " + (endOffset - 1)
+                    + " are neither in the remote store nor in the leader's log";
+        }
+    }
+
     private record Failure(long atMs, String cause) {}
 
     private final AtomicLong uploadedBytes = new AtomicLong();
@@ -63,7 +79,7 @@ public final class TieringStatus {
     private final Map<Operation, SequencedMap<Object, Failure>> failures = new EnumMap<>(Operation.class);
 
     private volatile Map<String, Totals> topics = Map.of();
-    private volatile List<String> gaps = List.of();
+    private volatile List<Loss> gaps = List.of();
     private boolean isAhead;
     private final ObjectHealth health = new ObjectHealth();
 
@@ -74,6 +90,19 @@ public final class TieringStatus {
     /** Returns the remote bytes, upload lag and missing objects of all partitions that this node leads. */
     public Totals totals() {
         return topics.values().stream().reduce(Totals.NONE, Totals::plus);
+    }
+
+    /** Returns the lost records that include an offset, of a partition that this node leads. */
+    public Optional<Loss> loss(PartitionKey partition, long offset, RemoteImage image) {
+        RemoteLog log = image.log(partition.topicId(), partition.partition());
+        return Optional.ofNullable(log)
+                .flatMap(it -> health.find(partition, it.generation(), offset, offset + 1))
+                .filter(ObjectHealth.Damage::isLost)
+                .map(it -> new Loss(partition, it.startOffset(), it.endOffset(), it.cause()))
+                .or(() -> gaps.stream()
+                        .filter(it ->
+                                it.partition.equals(partition) && it.startOffset <= offset && offset < it.endOffset)
+                        .findFirst());
     }
 
     public Map<String, Totals> topics() {
@@ -121,16 +150,19 @@ public final class TieringStatus {
                     .limit(MAX_LISTED)
                     .map(ObjectHealth.Damage::describe)
                     .forEach(problems::add);
-            problems.addAll(gaps);
+            gaps.forEach(gap -> problems.add(gap.describeGap()));
         } else if (!gaps.isEmpty()) {
             problems.add("records were lost before their upload to the remote store");
         }
         return problems;
     }
 
-    void update(Map<String, Totals> byTopic, List<String> currentGaps) {
+    void update(Map<String, Totals> byTopic, List<Loss> currentGaps) {
         topics = byTopic;
-        currentGaps.stream().filter(gap -> !gaps.contains(gap)).forEach(LOG::error);
+        currentGaps.stream()
+                .filter(gap -> !gaps.contains(gap))
+                .map(Loss::describeGap)
+                .forEach(LOG::error);
         gaps = currentGaps;
     }
 

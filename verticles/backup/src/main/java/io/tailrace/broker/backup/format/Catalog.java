@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
@@ -129,6 +130,16 @@ public record Catalog(
             return Long.MAX_VALUE;
         }
         return copy == null ? 0 : copy.end();
+    }
+
+    /** Returns a line for each range of these partitions that the backup has skipped, because the cluster had lost it. */
+    public List<String> missing(Predicate<PartitionKey> wanted) {
+        return copies.entrySet().stream()
+                .filter(it -> wanted.test(it.getKey()))
+                .flatMap(it -> it.getValue().missing().stream()
+                        .map(range -> it.getKey().topicPartition() + ": " + range))
+                .sorted()
+                .toList();
     }
 
     /** Returns the size of all records. */

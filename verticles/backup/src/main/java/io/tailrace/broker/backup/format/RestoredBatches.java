@@ -11,8 +11,10 @@ import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -42,8 +44,6 @@ public final class RestoredBatches {
 
     /** The size of the first two fields of a batch: base offset and length. */
     static final int PREFIX_BYTES = Long.BYTES + Integer.BYTES;
-
-    private static final String UNLISTED = "the catalog lists no object for them";
 
     /** Receives whole batches. The buffer is valid only during the call. */
     @FunctionalInterface
@@ -110,17 +110,14 @@ public final class RestoredBatches {
     }
 
     private int read(List<SimpleRecord> additions) throws IOException {
-        long listed = copy.start();
+        Deque<MissingRange> unlisted = new ArrayDeque<>(copy.missing());
         for (Extent extent : copy.extents()) {
-            if (extent.from() > listed) {
-                beginGap(UNLISTED);
+            while (!unlisted.isEmpty() && unlisted.getFirst().from() < extent.from()) {
+                beginGap(unlisted.removeFirst().reason());
             }
             read(extent);
-            listed = extent.to();
         }
-        if (listed < copy.end()) {
-            beginGap(UNLISTED);
-        }
+        unlisted.forEach(range -> beginGap(range.reason()));
         put(endGap(copy.end()));
         nextOffset = copy.end();
         put(abortOpenTransactions(Long.MAX_VALUE));

@@ -104,9 +104,14 @@ public final class NodeRestore {
                 .toList()) {
             requireEmpty(dir);
         }
-        NodeRestore restore = new NodeRestore(point, key -> cluster.partition(key.topic(), key.partition())
+        Predicate<PartitionKey> isReplica = key -> cluster.partition(key.topic(), key.partition())
                 .filter(it -> it.replicas().contains(to.nodeId()))
-                .isPresent());
+                .isPresent();
+        List<String> skipped = point.catalog().missing(isReplica);
+        if (!skipped.isEmpty() && !options.partial()) {
+            throw new IOException(skipped.getFirst() + ". Restore all other records with --partial");
+        }
+        NodeRestore restore = new NodeRestore(point, isReplica);
         if (RestoreOptions.tieredTopics(point.catalog().image()).stream()
                 .anyMatch(topic -> cluster.topic(topic.id()).isPresent())) {
             restore.requireSpace(to.logDirs());

@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 
 /**
  * Sorts the restore points of a backup into usable and damaged ones, without reading records. A point is damaged if its
- * catalog is unreadable, or if it needs an object that is missing or that the cluster has found damaged.
+ * catalog is unreadable or lacks records, or if it needs an object that is missing or that the cluster has found damaged.
  *
  * @param usable oldest first
  * @param damaged oldest first
@@ -83,7 +83,9 @@ public record PointSurvey(List<PointName> usable, List<PointName> damaged) {
 
     private static boolean isUsable(BackupFolder folder, PointName point, Catalog base, Set<ObjectId> intact) {
         try {
-            return intact.containsAll(folder.read(point, base).objects());
+            Catalog catalog = folder.read(point, base);
+            return intact.containsAll(catalog.objects())
+                    && catalog.missing(any -> true).isEmpty();
         } catch (DamagedObjectException damaged) {
             return false;
         } catch (IOException failed) {
