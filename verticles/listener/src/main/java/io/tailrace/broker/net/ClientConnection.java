@@ -243,13 +243,13 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         if (!inRead) {
             here.outlet().flushSoon();
         }
-        assert checkInvariants();
     }
 
     private void workOrClose(OpenConnection here) {
         try {
             work(here);
-        } catch (RuntimeException e) {
+            assert checkInvariants();
+        } catch (RuntimeException | AssertionError e) {
             services.crashed(remote, e);
             close(here.channel());
         }

@@ -278,7 +278,7 @@ final class Shard implements ReadPipeline.Host {
             Call<LogRequest<?>> call = queue.remove();
             try {
                 take(call, nowMs);
-            } catch (RuntimeException bug) {
+            } catch (RuntimeException | AssertionError bug) {
                 LOG.error(
                         "shard={}: cannot go on after {}",
                         shard,
