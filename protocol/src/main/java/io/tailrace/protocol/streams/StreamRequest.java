@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param offset for a read: {@link #START}, {@link #NOW}, {@link #LAST} or an offset from a reply. For a write: the
  *     condition, which is empty, {@link #ABSENT}, {@link #PRESENT}, or offsets of which one must be the stream's end,
  *     separated by commas
- * @param waitMs how long a read waits at the end of an open stream
+ * @param waitMs how long a read waits at the end of an open stream; 0 on the Kafka port
  * @param settings those of a new stream; an append has only the content type
  * @param messages are written atomically, one record each; none may be empty
  * @param close whether the write also closes the stream

@@ -7,6 +7,7 @@ import io.tailrace.protocol.streams.StreamRequest.Producer;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -23,6 +24,9 @@ public final class StreamWire {
     public static final int TAG = 0x5452;
 
     public static final int MAX_MESSAGES = 10_000;
+
+    private static final byte[] READ =
+            new Writer().text(StreamRequest.Operation.READ.name()).toBytes();
 
     private StreamWire() {}
 
@@ -53,6 +57,11 @@ public final class StreamWire {
                 .messages(reply.messages())
                 .producer(reply.producer())
                 .toBytes();
+    }
+
+    /** Returns true if the bytes begin like a read. */
+    public static boolean isRead(byte[] bytes) {
+        return Arrays.equals(bytes, 0, Math.min(bytes.length, READ.length), READ, 0, READ.length);
     }
 
     /**

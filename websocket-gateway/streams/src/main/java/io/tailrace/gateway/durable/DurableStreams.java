@@ -12,6 +12,7 @@ import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.log.KeyIndexes;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.wire.BadFrameException;
+import io.tailrace.log.keys.KeyQuery;
 import io.tailrace.protocol.streams.StreamReply;
 import io.tailrace.protocol.streams.StreamReply.Status;
 import io.tailrace.protocol.streams.StreamRequest;
@@ -22,7 +23,10 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +42,7 @@ public final class DurableStreams {
 
     private static final long MIN_BACKOFF_MS = 10;
     private static final long MAX_BACKOFF_MS = 250;
+    private static final long KEEP_INDEXES_MS = 60_000;
 
     /** The longest time that a leader needs for a request, in addition to the wait of a read. */
     private static final long LEADER_MS = StreamMachine.QUEUE_MS + StreamHost.WRITE_TIMEOUT_MS + 2_000;
@@ -72,6 +77,7 @@ public final class DurableStreams {
     private final ContextInternal context;
     private final Dependencies deps;
     private final StreamHost host;
+    private final long indexTimer;
     private volatile boolean isClosed;
 
     public DurableStreams(Vertx vertx, Dependencies deps) {
@@ -79,11 +85,29 @@ public final class DurableStreams {
         this.context = this.vertx.createEventLoopContext();
         this.deps = deps;
         this.host = new StreamHost(context, deps.nodeId, deps.metadata, deps.logs, deps.indexes);
+        this.indexTimer = context.setPeriodic(KEEP_INDEXES_MS, due -> keepIndexes());
         deps.metadata.onChange(image -> {
             if (!isClosed) {
                 context.runOnContext(here -> host.onImage(image));
             }
         });
+    }
+
+    /** Has the key index follow each partition of streams that this node may come to lead, because a leader cannot serve without it. */
+    private void keepIndexes() {
+        KeyQuery toTheEnd = new KeyQuery(Set.of(), Set.of(), 0, Long.MAX_VALUE, true, 1);
+        Map<PartitionKey, KeyQuery> queries = new HashMap<>();
+        for (TopicImage topic : deps.metadata.image().topics().values()) {
+            for (int i = 0;
+                    StreamTopics.isEnabled(topic.configs())
+                            && i < topic.partitions().size();
+                    i++) {
+                if (topic.partitions().get(i).replicas().contains(deps.nodeId)) {
+                    queries.put(PartitionKey.of(topic, i), toTheEnd);
+                }
+            }
+        }
+        deps.indexes.find(queries, 0).onSuccess(unused -> {});
     }
 
     Dependencies dependencies() {
@@ -199,6 +223,7 @@ public final class DurableStreams {
     /** Rejects the requests that wait here, and all later ones. */
     public Future<Void> close() {
         isClosed = true;
+        vertx.cancelTimer(indexTimer);
         Promise<Void> closed = vertx.getOrCreateContext().promise();
         context.runOnContext(here -> {
             host.close();

@@ -29,6 +29,9 @@ public record StreamRequestsApi(
         KafkaApi<ProduceRequestData> api, Function<StreamRequest, Future<StreamReply>> streams, Authorizer authorizer)
         implements ForwardingApi<ProduceRequestData> {
 
+    /** The usual limit of a reply to a read. Only a single larger message exceeds it. */
+    private static final long READ_BYTES = 256 * 1024;
+
     private static byte @Nullable [] tagged(ProduceRequestData request) {
         if (request.topicData().isEmpty() && request.acks() != 0) {
             for (RawTaggedField field : request.unknownTaggedFields()) {
@@ -38,6 +41,12 @@ public record StreamRequestsApi(
             }
         }
         return null;
+    }
+
+    @Override
+    public long answerBytes(RequestContext context, ProduceRequestData request) {
+        byte[] bytes = tagged(request);
+        return bytes == null ? api.answerBytes(context, request) : StreamWire.isRead(bytes) ? READ_BYTES : 0;
     }
 
     @Override
@@ -60,6 +69,10 @@ public record StreamRequestsApi(
         } catch (IllegalArgumentException malformed) {
             return Future.succeededFuture(
                     StreamReply.error(Status.INVALID, "the request is malformed: " + malformed.getMessage()));
+        }
+        if (request.waitMs() > 0) {
+            // It would hold up the connection, and keep the memory of its response.
+            return Future.succeededFuture(StreamReply.error(Status.INVALID, "a read on this port cannot wait"));
         }
         AclOperation operation = request.operation().isWrite() ? AclOperation.WRITE : AclOperation.READ;
         return authorizer.allows(context, operation, ResourceType.TOPIC, request.topic())

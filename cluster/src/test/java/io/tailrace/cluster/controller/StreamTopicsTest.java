@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.controller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.cluster.metadata.ControllerReply.TopicsCreated;
+import io.tailrace.cluster.metadata.ControllerRequest.BrokerHeartbeat;
+import io.tailrace.cluster.metadata.ControllerRequest.NewTopic;
+import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.cluster.metadata.StreamTopics;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+class StreamTopicsTest {
+
+    private final ControllerHarness harness = ControllerHarness.leadingThree();
+
+    @Test
+    void rejectsTheConfigUntilAllNodesKnowIt() {
+        heartbeat(2, Map.of(StreamTopics.FEATURE, (short) 1));
+        heartbeat(3, Map.of("group.version", (short) 1));
+        assertThat(create("t").message()).contains(StreamTopics.KEY, "Node 3", "Upgrade");
+
+        heartbeat(3, Map.of(StreamTopics.FEATURE, (short) 1));
+        assertThat(create("t").isOk()).isTrue();
+        assertThat(create("_schemas").message()).contains("internal");
+    }
+
+    private void heartbeat(int node, Map<String, Short> features) {
+        harness.ask(new BrokerHeartbeat(
+                node, harness.broker(node).epoch(), harness.published().version(), false, false, features));
+    }
+
+    private Outcome create(String name) {
+        NewTopic topic = new NewTopic(name, 1, 3, new TreeMap<>(), Map.of(StreamTopics.KEY, Optional.of("true")));
+        return ((TopicsCreated) harness.ask(ControllerHarness.create(topic)))
+                .topics()
+                .getFirst()
+                .outcome();
+    }
+}
