@@ -10,15 +10,16 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
  * Divides items among takers with fixed quotas, so that each item stays in one of its racks where the quotas allow it.
- * Apart from that, takers keep what they had. It takes linear time, and its own result is a fixed point.
+ * Apart from that, takers keep what they had. For a given number of racks it takes linear time, and its own result is a fixed point.
  *
- * <p>A first round places items within their racks, and a second one places the rest anywhere. If each item has one
- * rack, no division has more local items. If items have some racks but not all, the result is only greedy.
+ * <p>A first round places items within their racks, and a second one places the rest anywhere.
  */
 public final class RackMatching<T> {
 
@@ -29,10 +30,10 @@ public final class RackMatching<T> {
      * @param before the items that it had, which may include unknown ones
      * @param items receives the result
      */
-    public record Taker<T>(String rack, int quota, Collection<T> before, List<T> items) {
+    public record Taker<T>(String rack, int quota, Collection<T> before, Set<T> items) {
 
         public Taker(String rack, int quota, Collection<T> before) {
-            this(rack, quota, before, new ArrayList<>());
+            this(rack, quota, before, new LinkedHashSet<>());
         }
     }
 
@@ -67,35 +68,100 @@ public final class RackMatching<T> {
                     }
                 }
             }
-            offer(extra, rackOf, racks);
+            new Offer(extra, rackOf, racks).run();
         }
     }
 
-    /** Gives each free item to the next taker in that of its racks which has the most room. */
-    private void offer(int extra, Function<Taker<T>, String> rackOf, Function<T, Set<String>> racks) {
-        Map<String, Deque<Taker<T>>> open = new HashMap<>();
-        Map<String, Integer> room = new HashMap<>();
-        for (Taker<T> taker : takers) {
-            if (hasRoom(taker, extra)) {
-                open.computeIfAbsent(rackOf.apply(taker), rack -> new ArrayDeque<>())
-                        .add(taker);
-                room.merge(rackOf.apply(taker), taker.quota + extra - taker.items.size(), Integer::sum);
-            }
+    /** Places the free items that fit into one of their racks, if necessary by passing other items on. */
+    private final class Offer {
+
+        private record Held<T>(T item, Taker<T> taker) {}
+
+        private final int extra;
+        private final Function<T, Set<String>> racks;
+        private final Map<String, Deque<Taker<T>>> open = new HashMap<>();
+
+        /** By the rack in which they are, and by another of their racks: the items that could move. Some may be gone. */
+        private final Map<String, Map<String, Deque<Held<T>>>> movable = new HashMap<>();
+
+        /** The racks from which no chain of moves leads to a taker with room. */
+        private final Set<String> full = new HashSet<>();
+
+        Offer(int extra, Function<Taker<T>, String> rackOf, Function<T, Set<String>> racks) {
+            this.extra = extra;
+            this.racks = racks;
+            takers.forEach(taker -> open.computeIfAbsent(rackOf.apply(taker), rack -> new ArrayDeque<>()).add(taker));
         }
-        for (T item : unclaimedFirst()) {
-            String best = null;
-            for (String rack : racks.apply(item)) {
-                if (room.getOrDefault(rack, 0) > (best == null ? 0 : room.getOrDefault(best, 0))) {
-                    best = rack;
+
+        void run() {
+            for (T item : unclaimedFirst()) {
+                racks.apply(item).stream().map(this::nextWithRoom).flatMap(Optional::stream).findFirst().ifPresent(taker -> give(item, taker));
+            }
+            if (free.isEmpty() || takers.stream().noneMatch(taker -> hasRoom(taker, extra))) {
+                return;
+            }
+            takers.forEach(taker -> taker.items.forEach(item -> index(item, taker)));
+            for (T item : unclaimedFirst()) {
+                Set<String> seen = new HashSet<>();
+                for (String rack : racks.apply(item)) {
+                    if (free.contains(item)) {
+                        makeRoom(rack, seen).ifPresent(taker -> place(item, taker));
+                    }
+                }
+                if (free.contains(item)) {
+                    full.addAll(seen);
                 }
             }
-            Deque<Taker<T>> queue = best == null ? null : open.get(best);
-            if (queue != null && hasRoom(queue.getFirst(), extra)) {
+        }
+
+        /** Takes turns among the takers of a rack, which spreads each topic. */
+        private Optional<Taker<T>> nextWithRoom(String rack) {
+            Deque<Taker<T>> queue = open.get(rack);
+            while (queue != null && !queue.isEmpty()) {
                 Taker<T> taker = queue.removeFirst();
-                give(item, taker);
-                room.merge(best, -1, Integer::sum);
                 if (hasRoom(taker, extra)) {
                     queue.add(taker);
+                    return Optional.of(taker);
+                }
+            }
+            return Optional.empty();
+        }
+
+        /** Searches for an augmenting path through the racks. Returns a taker of this rack that then has room. */
+        private Optional<Taker<T>> makeRoom(String rack, Set<String> seen) {
+            if (full.contains(rack) || !seen.add(rack)) {
+                return Optional.empty();
+            }
+            Optional<Taker<T>> direct = nextWithRoom(rack);
+            if (direct.isPresent()) {
+                return direct;
+            }
+            for (Map.Entry<String, Deque<Held<T>>> to : movable.getOrDefault(rack, Map.of()).entrySet()) {
+                Deque<Held<T>> held = to.getValue();
+                while (!held.isEmpty() && !held.getLast().taker.items.contains(held.getLast().item)) {
+                    held.removeLast();
+                }
+                Optional<Taker<T>> other = held.isEmpty() ? Optional.empty() : makeRoom(to.getKey(), seen);
+                if (other.isPresent()) {
+                    Held<T> moved = held.removeLast();
+                    moved.taker.items.remove(moved.item);
+                    extras += moved.taker.items.size() == moved.taker.quota ? 1 : 0;
+                    place(moved.item, other.get());
+                    return Optional.of(moved.taker);
+                }
+            }
+            return Optional.empty();
+        }
+
+        private void place(T item, Taker<T> taker) {
+            give(item, taker);
+            index(item, taker);
+        }
+
+        private void index(T item, Taker<T> taker) {
+            for (String other : racks.apply(item)) {
+                if (!other.equals(taker.rack)) {
+                    movable.computeIfAbsent(taker.rack, rack -> new TreeMap<>()).computeIfAbsent(other, rack -> new ArrayDeque<>()).add(new Held<>(item, taker));
                 }
             }
         }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.group.consumer.Assignor.Candidate;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -71,6 +72,33 @@ class RackAssignmentTest {
                         .as("seed %d", seed)
                         .isEqualTo(members);
             }
+        }
+    }
+
+    /** A division without remote partitions exists here, because each partition is made for one member. */
+    @Test
+    void partitionsWithReplicasInSomeRacksAllBecomeLocal() {
+        List<String> four = List.of("a", "b", "c", "d");
+        for (int seed = 0; seed < 500; seed++) {
+            Random random = new Random(seed);
+            List<String> readers = random.ints(2 + random.nextInt(6), 0, 4).mapToObj(four::get).toList();
+            List<Set<String>> replicas = new ArrayList<>();
+            for (int i = 1 + random.nextInt(30); i > 0; i--) {
+                replicas.add(new TreeSet<>(List.of(readers.get(i % readers.size()), four.get(random.nextInt(4)))));
+            }
+            Collections.shuffle(replicas, random);
+            Function<PartitionId, Set<String>> racks = it -> replicas.get(it.partition());
+            List<Candidate> members = List.of();
+            for (String rack : readers) {
+                members = new ArrayList<>(members);
+                members.add(member(members.size(), rack, ORDERS));
+                members = assign(UNIFORM, members, counts(replicas.size(), 0), racks);
+            }
+            int share = replicas.size() / readers.size();
+            assertThat(members).allSatisfy(it -> assertThat(it.current()).hasSizeBetween(share, share + 1));
+            assertThat(members.stream().flatMap(it -> it.current().stream())).hasSize(replicas.size()).doesNotHaveDuplicates();
+            assertThat(local(members, racks)).as("seed %d", seed).isEqualTo(replicas.size());
+            assertThat(assign(UNIFORM, members, counts(replicas.size(), 0), racks)).as("seed %d", seed).isEqualTo(members);
         }
     }
 
