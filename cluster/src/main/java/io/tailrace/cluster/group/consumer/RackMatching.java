@@ -90,12 +90,17 @@ public final class RackMatching<T> {
         Offer(int extra, Function<Taker<T>, String> rackOf, Function<T, Set<String>> racks) {
             this.extra = extra;
             this.racks = racks;
-            takers.forEach(taker -> open.computeIfAbsent(rackOf.apply(taker), rack -> new ArrayDeque<>()).add(taker));
+            takers.forEach(taker -> open.computeIfAbsent(rackOf.apply(taker), rack -> new ArrayDeque<>())
+                    .add(taker));
         }
 
         void run() {
             for (T item : unclaimedFirst()) {
-                racks.apply(item).stream().map(this::nextWithRoom).flatMap(Optional::stream).findFirst().ifPresent(taker -> give(item, taker));
+                racks.apply(item).stream()
+                        .map(this::nextWithRoom)
+                        .flatMap(Optional::stream)
+                        .findFirst()
+                        .ifPresent(taker -> give(item, taker));
             }
             if (free.isEmpty() || takers.stream().noneMatch(taker -> hasRoom(taker, extra))) {
                 return;
@@ -136,7 +141,8 @@ public final class RackMatching<T> {
             if (direct.isPresent()) {
                 return direct;
             }
-            for (Map.Entry<String, Deque<Held<T>>> to : movable.getOrDefault(rack, Map.of()).entrySet()) {
+            for (Map.Entry<String, Deque<Held<T>>> to :
+                    movable.getOrDefault(rack, Map.of()).entrySet()) {
                 Deque<Held<T>> held = to.getValue();
                 while (!held.isEmpty() && !held.getLast().taker.items.contains(held.getLast().item)) {
                     held.removeLast();
@@ -161,7 +167,9 @@ public final class RackMatching<T> {
         private void index(T item, Taker<T> taker) {
             for (String other : racks.apply(item)) {
                 if (!other.equals(taker.rack)) {
-                    movable.computeIfAbsent(taker.rack, rack -> new TreeMap<>()).computeIfAbsent(other, rack -> new ArrayDeque<>()).add(new Held<>(item, taker));
+                    movable.computeIfAbsent(taker.rack, rack -> new TreeMap<>())
+                            .computeIfAbsent(other, rack -> new ArrayDeque<>())
+                            .add(new Held<>(item, taker));
                 }
             }
         }

@@ -81,7 +81,8 @@ class RackAssignmentTest {
         List<String> four = List.of("a", "b", "c", "d");
         for (int seed = 0; seed < 500; seed++) {
             Random random = new Random(seed);
-            List<String> readers = random.ints(2 + random.nextInt(6), 0, 4).mapToObj(four::get).toList();
+            List<String> readers =
+                    random.ints(2 + random.nextInt(6), 0, 4).mapToObj(four::get).toList();
             List<Set<String>> replicas = new ArrayList<>();
             for (int i = 1 + random.nextInt(30); i > 0; i--) {
                 replicas.add(new TreeSet<>(List.of(readers.get(i % readers.size()), four.get(random.nextInt(4)))));
@@ -96,9 +97,13 @@ class RackAssignmentTest {
             }
             int share = replicas.size() / readers.size();
             assertThat(members).allSatisfy(it -> assertThat(it.current()).hasSizeBetween(share, share + 1));
-            assertThat(members.stream().flatMap(it -> it.current().stream())).hasSize(replicas.size()).doesNotHaveDuplicates();
+            assertThat(members.stream().flatMap(it -> it.current().stream()))
+                    .hasSize(replicas.size())
+                    .doesNotHaveDuplicates();
             assertThat(local(members, racks)).as("seed %d", seed).isEqualTo(replicas.size());
-            assertThat(assign(UNIFORM, members, counts(replicas.size(), 0), racks)).as("seed %d", seed).isEqualTo(members);
+            assertThat(assign(UNIFORM, members, counts(replicas.size(), 0), racks))
+                    .as("seed %d", seed)
+                    .isEqualTo(members);
         }
     }
 
