@@ -14,7 +14,7 @@ resources:
 
 # Keys of conf/tailrace.properties, such as num.partitions: 6. A value can be a list. The chart sets node.id, cluster.listener
 # and advertised.listeners; its other settings can be replaced here. Your own listeners or listener.security.protocol.map must include
-# what "admin" and "external" need. With cluster.begin.nodes, pods do not list the claims, and the chart creates no Role for that.
+# what "admin", "external" and "portForward" need. With cluster.begin.nodes, pods do not list the claims, and the chart creates no Role for that.
 config:
   min.insync.replicas: 2
 # Further variables, such as passwords: { name: TAILRACE_SSL_KEY_PASSWORD, valueFrom: { secretKeyRef: { name: tls, key: password } } }
@@ -50,6 +50,7 @@ users: {}
 topics: {}
 
 # Makes this label of a pod's machine the rack of its node, and spreads the pods. It needs a ClusterRole that reads the machines.
+# Pages, and consumers that set client.rack, then read in their own rack.
 racks: { enabled: false, label: topology.kubernetes.io/zone }
 
 backup:
@@ -71,16 +72,25 @@ remoteStorage:
   secret: ""
   key: secret
 
-# A listener for Kafka clients outside of the cluster, with a service for each pod and one to bootstrap from.
+# A listener for Kafka clients outside of the cluster. They bootstrap from NAME.DOMAIN:9094, or from nodePort.
 external:
   enabled: false
   protocol: SASL_SSL
-  # LoadBalancer: pods advertise POD.DOMAIN:9094. NodePort: node N advertises nodePort + N, at POD.DOMAIN or else at its machine's address.
+  # With "name" or "port", one service reaches all nodes. Without, each pod has a service.
+  #   name: node N is node-N.DOMAIN, at the bootstrap port. It needs TLS.
+  #   port: node N is at "host" (by default NAME.DOMAIN), at 9200 + N or nodePort + N. There are ports for maxNodes nodes.
+  shared: ""
+  host: ""
+  maxNodes: 10
+  # With a service for each pod, a LoadBalancer is POD.DOMAIN:9094. A NodePort is nodePort + N, at POD.DOMAIN or else at the machine's address.
   type: LoadBalancer
   domain: ""
   nodePort: 30000
   annotations: {}
   loadBalancerSourceRanges: []
+
+# Lets "kubectl port-forward" to one pod reach all nodes. Clients bootstrap from localhost:9100, and node N has the port 9100 + N.
+portForward: { enabled: false, maxNodes: 10 }
 
 # NAME-clients and NAME-http. Each takes "type", "nodePort" and "annotations".
 services: { clients: {}, http: {} }
@@ -132,7 +142,7 @@ volumeMounts: []
 labels: {}
 podLabels: {}
 podAnnotations: {}
-# Without "create", "name" is that of an existing account.
+# Without "create", "name" is that of an existing account. Pods that have an account need no permanent token to list the claims.
 serviceAccount: { create: false, name: "", annotations: {} }
 # Leaves out the user and group ids, which OpenShift assigns.
 openShift: false

@@ -23,6 +23,7 @@ projected:
   sources:
     - serviceAccountToken: { path: token }
     - configMap: { name: kube-root-ca.crt }
+    - downwardAPI: { items: [{ path: namespace, fieldRef: { fieldPath: metadata.namespace } }] }
 {{- end }}
 
 {{- define "tailrace.rackLabel" -}}

@@ -69,6 +69,12 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{ (.Values.serviceAccount).name | default (ternary "" (include "tailrace.name" .) (empty (include "tailrace.createsAccount" .))) }}
 {{- end }}
 
+{{/* The account of the pods; empty if it is the default one of the namespace. */}}
+{{- define "tailrace.ownAccount" -}}
+{{- $account := (.Values.pod).serviceAccountName | default (include "tailrace.serviceAccount" .) }}
+{{- if ne $account "default" }}{{ $account }}{{ end }}
+{{- end }}
+
 {{- define "tailrace.admin" -}}
 {{ (.Values.admin).user | default "admin" }}
 {{- end }}
@@ -108,9 +114,14 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- define "tailrace.variables" -}}
 {{- $name := include "tailrace.name" . }}
 {{- $listener := include "tailrace.listener" . }}
+{{- $forwards := (.Values.portForward).enabled }}
 {{- $config := deepCopy (.Values.config | default dict) }}
 - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-- { name: TAILRACE_LISTENERS, value: "{{ $listener }}://0.0.0.0:9092{{ if .isExternal }},EXTERNAL://0.0.0.0:9094{{ end }}" }
+- { name: TAILRACE_LISTENERS, value: "{{ $listener }}://0.0.0.0:9092{{ if .isExternal }},EXTERNAL://0.0.0.0:9094{{ end }}{{ if $forwards }},FORWARD://127.0.0.1:9100{{ end }}" }
+{{- with include "tailrace.sharedListeners" . }}
+- { name: TAILRACE_SHARED_LISTENERS, value: {{ quote . }} }
+- { name: TAILRACE_SHARED_LISTENERS_FIRST_NODE_ID, value: "1" }
+{{- end }}
 - { name: TAILRACE_HTTP_HOST, value: "0.0.0.0" }
 {{- /* The start script replaces it. Commands that read the configuration need one too, such as "tailrace restore --list". */}}
 - { name: TAILRACE_CLUSTER_LISTENER, value: "0.0.0.0:9192" }
@@ -125,8 +136,14 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 - { name: TAILRACE_SSL_KEYSTORE_LOCATION, value: "/etc/tailrace-tls/{{ .Values.tls.file }}" }
 - { name: TAILRACE_HTTP_SECURITY_PROTOCOL, value: ssl }
 {{- end }}
-{{- if or .isExternal (.Values.admin).secret }}
-{{- $protocols := printf "%s:%s%s" $listener (ternary "" "SASL_" (empty (.Values.admin).secret)) $listener }}
+{{- if (.Values.racks).enabled }}
+- { name: TAILRACE_REPLICA_SELECTOR_CLASS, value: org.apache.kafka.common.replica.RackAwareReplicaSelector }
+- { name: TAILRACE_GROUP_RACK_AWARE_ASSIGNMENT_ENABLE, value: "true" }
+{{- end }}
+{{- if or .isExternal $forwards (.Values.admin).secret }}
+{{- $protocol := printf "%s%s" (ternary "" "SASL_" (empty (.Values.admin).secret)) $listener }}
+{{- $protocols := printf "%s:%s" $listener $protocol }}
+{{- if $forwards }}{{ $protocols = printf "%s,FORWARD:%s" $protocols $protocol }}{{ end }}
 {{- if .isExternal }}{{ $protocols = printf "%s,EXTERNAL:%s" $protocols (.Values.external.protocol | default "SASL_SSL") }}{{ end }}
 - { name: TAILRACE_LISTENER_SECURITY_PROTOCOL_MAP, value: {{ quote $protocols }} }
 {{- end }}
@@ -163,12 +180,13 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end }}
 {{- end }}
 
-{{/* The address that a pod advertises to outside clients, as its start script computes it. */}}
+{{/* The address that a pod advertises to outside clients, as its start script computes it. A shared one replaces it. */}}
 {{- define "tailrace.externalAddress" -}}
-{{- with .Values.external }}
+{{- if include "tailrace.shared" . }}$(hostname -f):9094
+{{- else }}{{ with .Values.external }}
 {{- if .domain }}$POD_NAME.{{ .domain }}{{ else }}$HOST_IP{{ end }}:
 {{- if eq .type "NodePort" }}$(({{ .nodePort | default 30000 | int }} + TAILRACE_NODE_ID)){{ else }}9094{{ end }}
-{{- end }}
+{{- end }}{{ end }}
 {{- end }}
 
 {{/* The pod of a node; .part is storage or stateless, .resources its own. */}}
@@ -177,7 +195,8 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- $scheme := ternary "HTTPS" "HTTP" (eq $listener "SSL") -}}
 {{- $pod := .Values.pod | default dict -}}
 {{- $countsClaims := and (eq .part "storage") (include "tailrace.countsClaims" .) -}}
-{{- $_ := set . "isExternal" (and (eq .part "storage") (.Values.external).enabled) -}}
+{{- $countsFirst := and $countsClaims (include "tailrace.ownAccount" .) -}}
+{{- $_ := set . "isExternal" (and (.Values.external).enabled (or (eq .part "storage") (include "tailrace.shared" .))) -}}
 metadata:
   labels:
     {{- include "tailrace.selector" . | nindent 4 }}
@@ -222,13 +241,16 @@ spec:
           {{- include "tailrace.selector" . | nindent 10 }}
           app.kubernetes.io/component: {{ .part }}
   {{- end }}
-  {{- if or (.Values.racks).enabled $pod.initContainers }}
+  {{- if or (.Values.racks).enabled $countsFirst $pod.initContainers }}
   initContainers:
     {{- if (.Values.racks).enabled }}
     {{- include "tailrace.rackContainer" . | nindent 4 }}
     {{- end }}
     {{- with $pod.initContainers }}
     {{- toYaml . | nindent 4 }}
+    {{- end }}
+    {{- if $countsFirst }}
+    {{- include "tailrace.claimsContainer" . | nindent 4 }}
     {{- end }}
   {{- end }}
   containers:
@@ -244,7 +266,7 @@ spec:
           trap 'exit 143' TERM
           export TAILRACE_NODE_ID=$((${POD_NAME##*-} + {{ ternary 1 1001 (eq .part "storage") }}))
           export TAILRACE_CLUSTER_LISTENER=$(hostname -f):9192
-          export TAILRACE_ADVERTISED_LISTENERS={{ $listener }}://$(hostname -f):9092{{ if .isExternal }},EXTERNAL://{{ include "tailrace.externalAddress" . }}{{ end }}
+          export TAILRACE_ADVERTISED_LISTENERS={{ $listener }}://$(hostname -f):9092{{ if .isExternal }},EXTERNAL://{{ include "tailrace.externalAddress" . }}{{ end }}{{ if (.Values.portForward).enabled }},FORWARD://localhost:9100{{ end }}
           {{- if (.Values.admin).secret }}
           password=$(printf %s "${ADMIN_PASSWORD:?}" | sed 's/[\\"]/\\&/g')
           export TAILRACE_LISTENER_NAME_{{ $listener }}_PLAIN_SASL_JAAS_CONFIG="org.apache.kafka.common.security.plain.PlainLoginModule required user_{{ include "tailrace.admin" . }}=\"$password\";"
@@ -257,8 +279,11 @@ spec:
           [ -e "${data%%,*}/meta.properties" ] ||
             bin/tailrace restore --backup {{ include "tailrace.word" .Values.backup.restore.name }} --at {{ include "tailrace.word" .Values.backup.restore.at }} --nodes {{ untilStep 1 (int (add1 .Values.replicas)) 1 | join "," }} || exit
           {{- end }}
-          {{- if $countsClaims }}
+          {{- if $countsFirst }}
+          {{- include "tailrace.readClaims" . | nindent 10 }}
+          {{- else if $countsClaims }}
           {{- include "tailrace.countClaims" . | nindent 10 }}
+          {{ include "tailrace.hasData" . }} || count_claims
           {{- end }}
           exec bin/tailrace start
       env:
@@ -296,7 +321,7 @@ spec:
         - { name: tailrace-rack, mountPath: /etc/tailrace-rack, readOnly: true }
         {{- end }}
         {{- if $countsClaims }}
-        - { name: tailrace-founders, mountPath: /etc/tailrace-api, readOnly: true }
+        - { name: tailrace-founders, mountPath: /etc/tailrace-{{ if $countsFirst }}founders{{ else }}api{{ end }}, readOnly: true }
         {{- end }}
         {{- if (.Values.remoteStorage).claim }}
         - { name: tailrace-remote, mountPath: /var/lib/tailrace-remote }
@@ -322,9 +347,13 @@ spec:
     {{- end }}
     {{- if (.Values.racks).enabled }}
     - { name: tailrace-rack, emptyDir: {} }
+    {{- end }}
+    {{- if or (.Values.racks).enabled $countsFirst }}
     - {{ include "tailrace.apiVolume" . | fromYaml | toJson }}
     {{- end }}
-    {{- if $countsClaims }}
+    {{- if $countsFirst }}
+    - { name: tailrace-founders, emptyDir: {} }
+    {{- else if $countsClaims }}
     # With "items", the pod waits until Kubernetes has filled the Secret.
     - name: tailrace-founders
       secret:

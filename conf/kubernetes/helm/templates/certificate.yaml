@@ -24,7 +24,7 @@ algorithm. Templates cannot decode hexadecimal bytes, except as the path of a UR
 {{- end }}
 {{- if and (.Values.external).enabled .Values.external.domain }}{{ $hosts = append $hosts (print "*." .Values.external.domain) }}{{ end }}
 {{- $addresses := list }}
-{{- range $tls.names }}
+{{- range concat ($tls.names | default list) (ternary (compact (list (.Values.external).host)) list (eq (include "tailrace.shared" .) "port")) }}
 {{- if regexMatch "^[0-9.]+$|:" . }}{{ $addresses = append $addresses . }}{{ else }}{{ $hosts = append $hosts . }}{{ end }}
 {{- end }}
 

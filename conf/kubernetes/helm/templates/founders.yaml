@@ -31,7 +31,47 @@ count_claims() {
   echo "The claim data-{{ $name }}-$last exists. If no cluster runs, a new one begins only when $((last + 1)) pods run without data." \
     "To begin with fewer, delete the claims of the others, and then all pods."
 }
-[ -e "${data%%,*}/meta.properties" ] && [ -d "${TAILRACE_METADATA_LOG_DIR:-${data%%,*}}/__cluster_metadata" ] || count_claims
+{{- end }}
+
+{{- define "tailrace.hasData" -}}
+[ -e "${data%%,*}/meta.properties" ] && [ -d "${TAILRACE_METADATA_LOG_DIR:-${data%%,*}}/__cluster_metadata" ]
+{{- end }}
+
+{{- /* Counts the claims with a projected token of the pod's account. That may allow more, so the node itself never gets it. */}}
+{{- define "tailrace.claimsContainer" -}}
+- name: claims
+  image: {{ include "tailrace.image" . }}
+  imagePullPolicy: {{ .Values.image.pullPolicy }}
+  securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+  command: [sh, -c]
+  args:
+    - |
+      trap 'exit 143' TERM
+      data=${TAILRACE_LOG_DIRS:-/var/lib/tailrace}
+      {{- include "tailrace.countClaims" . | nindent 6 }}
+      {{ include "tailrace.hasData" . }} && exit
+      count_claims
+      printf '%s\n' "$TAILRACE_CLUSTER_BEGIN_NODES" > /etc/tailrace-founders/nodes
+  env:
+    {{- include "tailrace.env" . | trim | nindent 4 }}
+  resources: {{ toJson .resources }}
+  volumeMounts:
+    - { name: data, mountPath: /var/lib/tailrace, readOnly: true }
+    - { name: tailrace-api, mountPath: /etc/tailrace-api, readOnly: true }
+    - { name: tailrace-founders, mountPath: /etc/tailrace-founders }
+    {{- with .Values.volumeMounts }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+{{- end }}
+
+{{- /* Without a count, the data was lost after the pod began. The node then only joins a cluster that runs. */}}
+{{- define "tailrace.readClaims" -}}
+if ! { {{ include "tailrace.hasData" . }}; }; then
+  founders=$(cat /etc/tailrace-founders/nodes || echo -1)
+  [ "$founders" -le "$TAILRACE_CLUSTER_BEGIN_NODES" ] ||
+    echo "The claim data-{{ include "tailrace.name" . }}-$((founders - 1)) exists. The log of the container claims has the consequences."
+  TAILRACE_CLUSTER_BEGIN_NODES=$founders
+fi
 {{- end }}
 
 {{- $name := print (include "tailrace.name" .) "-founders" }}
@@ -44,6 +84,7 @@ metadata:
 data:
   nodes: "{{ int .Values.replicas | default 3 }}"
 {{- if include "tailrace.countsClaims" . }}
+{{- if not (include "tailrace.ownAccount" .) }}
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -52,8 +93,8 @@ metadata:
   labels: {{- include "tailrace.labels" . | nindent 4 }}
 automountServiceAccountToken: false
 ---
-# Pods mount this token and keep their own account. That may be the default one, which can carry the secrets for pulling
-# images, and must not get further permissions.
+# A projected token is always one of the pod's account. Here that is the default one, which can carry the secrets for pulling
+# images, and must not get further permissions. So pods keep it, and mount this token.
 apiVersion: v1
 kind: Secret
 type: kubernetes.io/service-account-token
@@ -61,6 +102,7 @@ metadata:
   name: {{ $name }}
   labels: {{- include "tailrace.labels" . | nindent 4 }}
   annotations: { kubernetes.io/service-account.name: {{ $name }} }
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -75,5 +117,5 @@ metadata:
   name: {{ $name }}
   labels: {{- include "tailrace.labels" . | nindent 4 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }} }
-subjects: [{ kind: ServiceAccount, name: {{ $name }} }]
+subjects: [{ kind: ServiceAccount, name: {{ include "tailrace.ownAccount" . | default $name }} }]
 {{- end }}

@@ -62,7 +62,7 @@ spec:
     matchLabels: {{- include "tailrace.selector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{ port: 9092 }, { port: 8080 }{{ if (.Values.external).enabled }}, { port: 9094 }{{ end }}]
+    - ports: [{ port: 9092 }, { port: 8080 }{{ if (.Values.external).enabled }}, { port: 9094 }{{ end }}{{ range include "tailrace.externalPorts" . | fromJsonArray }}, { port: {{ int . }} }{{ end }}]
     - from: [{ podSelector: { matchLabels: {{ include "tailrace.selector" . | fromYaml | toJson }} } }]
     {{- with (.Values.networkPolicy).ingress }}
     {{- toYaml . | nindent 4 }}
