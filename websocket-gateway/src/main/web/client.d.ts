@@ -240,12 +240,34 @@ export interface PublishOptions {
 /** A client is "idle" while it has nothing to read or write, and "failed" after the server or the token function has rejected it. */
 export type ConnectionState = 'idle' | 'connecting' | 'connected' | 'reconnecting' | 'failed' | 'closed';
 
+export interface StreamMessages<T = any> {
+  values: T[];
+  /** Identifies the position after the last message; null if there is no such stream. */
+  version: string | null;
+  /** True if no message can follow. */
+  closed: boolean;
+}
+
+/** A write is retried for a minute, and takes effect once. After the error `unavailable` or `unknown`, it may have taken effect. */
+export interface DurableStream<T = any> {
+  /** Returns the messages after a version, by default all. */
+  read(after?: string | null): Promise<StreamMessages<T>>;
+  /** Returns the last message, if there is one, with the stream's version. */
+  last(): Promise<StreamMessages<T>>;
+  /** Appends all messages or none, and creates a missing stream. Returns false if the stream does not have `ifVersion`. */
+  append(values: T[], options?: { ifVersion?: string | null }): Promise<boolean>;
+  /** Appends the value that `change` computes from the last message, and returns it. If another writer is faster, `change` runs again. */
+  update(change: (last: T | undefined) => T | Promise<T>): Promise<T>;
+}
+
 export interface Gateway {
   readonly state: ConnectionState;
   /** Calls the listener after each change of `state`, until the returned function is called. */
   onState(listener: (state: ConnectionState) => void): () => void;
   /** Returns the newest record of a key, or null if there is none. A deleted key can have a record whose value is null. */
   get<T = any>(topic: string, key: NonNullable<PublishOptions['key']>): Promise<JsonRecord<T> | null>;
+  /** Returns one key of a topic with `durable.streams.enable=true`, as a stream of JSON messages. */
+  stream<T = any>(topic: string, name: string): DurableStream<T>;
   subscribe<T = any>(topic: string, options?: SubscribeOptions): Subscription<T>;
   /** Delivers each record to one member of the group, and delivers it again unless it is accepted. */
   share<T = any>(topic: string, options: ShareOptions): AsyncIterableIterator<SharedRecord<T>> & AsyncDisposable;

@@ -45,6 +45,9 @@ const MAX_TEXT_KEY_CHARS = 500;
 /** The server's limit for the data of a member or a signal. */
 const MAX_DATA_BYTES = 1024;
 
+/** The header with the version of a durable stream. */
+const VERSION_HEADER = 'stream-next-offset';
+
 /** The header in which the broker names the end user who wrote a record. */
 const SENDER_HEADER = 'tailrace.sender';
 
@@ -61,6 +64,7 @@ const OPTIONS = {
   share: ['group', 'window', 'signal', 'onEvent'],
   publish: ['key', 'headers', 'partition', 'encode', 'timestamp', 'onWait'],
   presence: ['key', 'data', 'signal', 'onEvent', 'onSignal'],
+  append: ['ifVersion'],
 };
 
 /** An error of the server or the connection. If `retriable` is true, the same request may succeed later. */
@@ -224,6 +228,10 @@ class Tailrace {
     this.#lost(socket);
     socket.close();
   };
+  #producerId = crypto.getRandomValues(new Uint32Array(4)).join('-');
+  #nextEpoch = 0;
+  /** The last write of each durable stream that has one in flight. */
+  #lastWrites = new Map();
 
   constructor(urls, WebSocket, token, name) {
     this.#given = urls;
@@ -273,17 +281,59 @@ class Tailrace {
     return record ? new Received(record, record.partition) : null;
   }
 
-  /** Sends a request for a topic by HTTP, and returns the response's JSON. If the server denies it, it is retried once with a new token. */
+  /** Returns a durable stream of JSON messages: one key of a topic with `durable.streams.enable=true`. */
+  stream(topic, name) {
+    // fetch would resolve the two names with dots as a path.
+    if (typeof name !== 'string' || ['', '.', '..'].includes(name)) throw unwritable("name the stream: stream(topic, 'order-17')");
+    const route = `streams/${encodeURIComponent(name)}`;
+    return new Stream((query) => this.#streamRequest(topic, `${route}?${query}`), (body, headers) => this.#streamWrite(topic, route, body, headers));
+  }
+
+  /**
+   * The client is one producer for all streams, and each write begins a new epoch. A stream therefore detects a retry, and rejects a late copy of an
+   * earlier write. That requires the writes to one stream to run one at a time.
+   */
+  #streamWrite(topic, route, body, headers) {
+    const stream = `${topic}/${route}`;
+    const send = () => this.#streamRequest(topic, route, body, { ...headers, 'producer-id': this.#producerId, 'producer-epoch': String(this.#nextEpoch++), 'producer-seq': '0' });
+    const write = (this.#lastWrites.get(stream) ?? Promise.resolve()).then(send);
+    const forget = () => this.#lastWrites.get(stream) === settled && this.#lastWrites.delete(stream);
+    const settled = write.then(forget, forget);
+    this.#lastWrites.set(stream, settled);
+    return write;
+  }
+
+  /** Resolves to the response's JSON and headers, or to null if the stream is missing or has changed. Retries while the outcome is open. */
+  async #streamRequest(topic, route, body, headers = {}) {
+    const deadline = performance.now() + REQUEST_MS;
+    for (let backoffMs = 50; ; backoffMs = Math.min(1000, 2 * backoffMs)) {
+      try {
+        return await this.#exchange(topic, route, body, headers);
+      } catch (failure) {
+        // For a creation, not-found means the topic.
+        if (failure.code === 'condition-failed' || (failure.code === 'not-found' && !headers['if-none-match'])) return null;
+        if (!['unavailable', 'unknown', 'limit'].includes(failure.code) || performance.now() > deadline) throw failure;
+      }
+      await new Promise((resolve) => setTimeout(resolve, backoffMs));
+    }
+  }
+
+  /** Sends a request for a topic by HTTP, and returns the response's JSON. */
   async #request(topic, route, body) {
+    return (await this.#exchange(topic, route, body)).json;
+  }
+
+  /** If the server denies the request, it is retried once with a new token. */
+  async #exchange(topic, route, body, headers) {
     if (this.#closed) throw closed();
     const path = `topics/${encodeURIComponent(topic)}/${route}`;
     const known = this.#lastToken;
-    let response = await this.#fetch(path, body, known ?? (await this.#getToken()));
-    if (known && [401, 403].includes(response.status)) response = await this.#fetch(path, body, await this.#getToken());
+    let response = await this.#fetch(path, body, headers, known ?? (await this.#getToken()));
+    if (known && [401, 403].includes(response.status)) response = await this.#fetch(path, body, headers, await this.#getToken());
     const { ok, status } = response;
     const text = await response.text().catch(() => '');
     const json = parseOrUndefined(text);
-    if (ok && json) return json;
+    if (ok && (json || (headers && response.headers.has(VERSION_HEADER)))) return { json, headers: response.headers };
     if (json?.code) throw new TailraceError(json.code, json.retriable, json.text);
     if ([413, 414, 431].includes(status)) throw new TailraceError('too-large', false, `the key, filter or token is too long for the server or its proxy: status ${status}`);
     const code = { 401: 'not-authorized', 403: 'not-authorized', 404: 'unsupported' }[status] ?? 'unavailable';
@@ -291,10 +341,10 @@ class Tailrace {
   }
 
   /** Tries each known node, beginning with the current one. */
-  async #fetch(path, body, token) {
+  async #fetch(path, body, further, token) {
     // fetch would throw as it does without a network.
     if (token && /[^ -~]/.test(String(token).trim())) return new Response('the token has characters that no token has; it may be an error page', { status: 401 });
-    const headers = { ...(token && { authorization: `Bearer ${token}` }), ...(body && { 'content-type': 'application/json' }) };
+    const headers = { ...further, ...(token && { authorization: `Bearer ${token}` }), ...(body && { 'content-type': 'application/json' }) };
     const request = { method: body ? 'POST' : 'GET', headers, body: body && JSON.stringify(body) };
     let reason;
     for (const url of new Set([this.#here(), ...this.#urls])) {
@@ -825,6 +875,55 @@ class Received {
       return json === undefined ? JSON.parse(this[part] instanceof Uint8Array ? '' : this[part]) : exact(json);
     } catch {
       throw new TailraceError('invalid-record', false, `the ${part} of record ${this.offset} in partition ${this.partition} is not ${error ? `decoded: ${error}` : 'JSON'}; "${part}" has it as it is`);
+    }
+  }
+}
+
+/** One durable stream of JSON messages. Its version is null while it does not exist. */
+class Stream {
+  #read;
+  #write;
+
+  constructor(read, write) {
+    this.#read = read;
+    this.#write = write;
+  }
+
+  /** Resolves to the messages after a version, by default to all. */
+  async read(after) {
+    const values = [];
+    for (let version = after ?? '-1'; ;) {
+      const page = await this.#read(new URLSearchParams({ offset: version }));
+      if (!page) return { values: [], version: null, closed: false };
+      if (!Array.isArray(page.json) || !/^application\/json/i.test(page.headers.get('content-type'))) throw new TailraceError('conflict', false, 'the stream is not one of application/json');
+      for (const value of page.json) values.push(value);
+      version = page.headers.get(VERSION_HEADER);
+      if (page.headers.has('stream-up-to-date')) return { values, version, closed: page.headers.has('stream-closed') };
+    }
+  }
+
+  last() {
+    return this.read('last');
+  }
+
+  /** Appends all messages or none, and creates a missing stream. Resolves to false if the stream does not have `ifVersion`. */
+  async append(values, options = {}) {
+    check('append', options);
+    if (!Array.isArray(values) || values.length === 0) throw unwritable('append takes an array of messages');
+    const { ifVersion } = options;
+    // A version that the application has lost must not turn into a write without a condition.
+    if ('ifVersion' in options && ifVersion !== null && !(ifVersion && typeof ifVersion === 'string')) throw unwritable('ifVersion is the version of a read, or null');
+    const create = () => this.#write(values, { 'if-none-match': '*' });
+    if (ifVersion !== undefined) return Boolean(await (ifVersion === null ? create() : this.#write(values, { 'if-match': ifVersion })));
+    return Boolean((await this.#write(values, {})) ?? (await create()) ?? (await this.#write(values, {})));
+  }
+
+  /** Appends the value that `change` computes from the last message. If another writer is faster, `change` runs again. */
+  async update(change) {
+    for (;;) {
+      const { values, version } = await this.last();
+      const next = await change(values[0]);
+      if (await this.append([next], { ifVersion: version })) return next;
     }
   }
 }

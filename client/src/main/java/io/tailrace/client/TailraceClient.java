@@ -7,6 +7,7 @@ import io.tailrace.client.internal.consume.TypedRecords;
 import io.tailrace.client.internal.net.Brokers;
 import io.tailrace.client.internal.net.Gateway;
 import io.tailrace.client.internal.net.Lifecycle;
+import io.tailrace.client.internal.net.StreamRequests;
 import io.tailrace.client.internal.produce.Idempotence;
 import io.tailrace.client.internal.produce.IdentitySource;
 import io.tailrace.client.internal.produce.Writer;
@@ -52,6 +53,7 @@ public final class TailraceClient {
     private final ClientOptions options;
     private final Brokers brokers;
     private final Lifecycle lifecycle;
+    private final StreamRequests streamRequests;
     private final Vertx vertx;
     private final VertxInternals internals;
     private final Map<String, Gateway> gateways = new ConcurrentHashMap<>();
@@ -65,6 +67,7 @@ public final class TailraceClient {
         this.options = options;
         this.brokers = new Brokers(vertx, internals, options, options.security().forConnections());
         this.lifecycle = new Lifecycle(vertx, brokers);
+        this.streamRequests = new StreamRequests(brokers);
         this.unhook = internals.beforeClose(done -> bridge.own().runOnContext(go -> lifecycle
                 .closeWithVertx()
                 .eventually(() -> closeGateways())
@@ -119,6 +122,16 @@ public final class TailraceClient {
                         brokers,
                         options.security().forConnections()));
         return new CurrentValues<>(bridge, gateway, keys, values);
+    }
+
+    /**
+     * Returns the streams of a topic with {@code durable.streams.enable=true}, which also offer conditional writes.
+     *
+     * @param contentType what pages get with the messages, such as {@code text/plain} or {@code application/json}
+     */
+    public <V> DurableStreams<V> durableStreams(
+            String topic, String contentType, Serializer<V> serializer, Deserializer<V> deserializer) {
+        return new DurableStreams<>(bridge, streamRequests, topic, contentType, serializer, deserializer);
     }
 
     /**
