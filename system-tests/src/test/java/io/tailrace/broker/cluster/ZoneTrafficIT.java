@@ -4,6 +4,7 @@ package io.tailrace.broker.cluster;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.gateway.Socket;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.KafkaCluster;
@@ -182,7 +183,9 @@ final class ZoneTrafficIT {
                     "sharers", rack, sharer::metrics, () -> sharer.poll(POLL).count(), sharer::close));
         }
         awaitAssignments(admin, List.of("consumers"), List.of("sharers"));
+        printLeaders(admin);
         produce(bootstrap, false);
+        printLeaders(admin);
         List<Double> shares = List.of(
                 bytes("consumers", true) / bytes("consumers", false), bytes("sharers", true) / bytes("sharers", false));
         System.out.printf(
@@ -190,6 +193,15 @@ final class ZoneTrafficIT {
                 product, shares.get(0), shares.get(1));
         closeClients();
         return shares;
+    }
+
+    /** The figures are comparable only if each rack leads a third of the partitions. */
+    private static void printLeaders(Admin admin) {
+        System.out.println("zones: leaders (preferred) "
+                + ClusterProcesses.describe(admin, TOPIC).partitions().stream()
+                        .map(it -> it.leader().id() + " ("
+                                + it.replicas().getFirst().id() + ")")
+                        .toList());
     }
 
     private void consume(String bootstrap, String group, String rack, boolean namesRack) {
