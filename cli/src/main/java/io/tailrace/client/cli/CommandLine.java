@@ -178,6 +178,9 @@ public record CommandLine(
         if (Help.printIfAsked(parsed, verbs, Server.OPTIONS, () -> version(typed), out)) {
             return OptionalInt.of(0);
         }
+        if (StoreVerbs.needsNoCluster(parsed)) {
+            return OptionalInt.empty();
+        }
         TypedCommand call =
                 new TypedCommand(parsed.verb(), parsed.words(), parsed.options(), withPassword(parsed), in, out, err);
         Profiles.warnIfRedirected(call);

@@ -26,7 +26,9 @@ final class TieringVerbs {
                 "Shows what each tiered topic has in the remote store, and what waits for its upload. The exit code is 1 if there is a problem.";
         return List.of(
                 new Verb("tiering", "", about, TieringVerbs::status),
-                new Verb("tiering status", "", about, TieringVerbs::status));
+                new Verb("tiering status", "", about, TieringVerbs::status),
+                StoreVerbs.list(),
+                StoreVerbs.attach());
     }
 
     private static int status(TypedCommand call) {

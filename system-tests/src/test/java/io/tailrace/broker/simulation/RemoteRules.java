@@ -25,6 +25,13 @@ record RemoteRules(SimCluster cluster) {
                 .forEach((topicId, logs) -> logs.forEach((partition, log) -> log.spans()
                         .forEach(span -> surplus.merge(
                                 topicId + "." + partition + "." + log.generation(), -span.objectCount(), Long::sum))));
+        // Each tiered topic has one description.
+        surplus.merge(
+                "topics",
+                -cluster.image().topics().values().stream()
+                        .filter(RemoteImage::isTiered)
+                        .count(),
+                Long::sum);
         List<String> defects = new ArrayList<>();
         surplus.forEach((folder, count) -> {
             if (count != 0) {
@@ -50,7 +57,10 @@ record RemoteRules(SimCluster cluster) {
 
     /** Returns a defect until the store has an object of records. */
     List<String> unused() {
-        return cluster.store.names().size() > Plan.PARTITIONS
+        return cluster.store.names().stream()
+                                .filter(name -> !name.contains("/topics/"))
+                                .count()
+                        > Plan.PARTITIONS
                 ? List.of()
                 : List.of("the store has " + cluster.store.names());
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.audit;
 
+import io.tailrace.protocol.TieringReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -320,7 +321,9 @@ final class AdminActs {
 
     /** Includes the value only for topics and groups, because other settings may be secrets. */
     private static String setting(byte type, String name, String value) {
-        boolean isOpen = type == ConfigResource.Type.TOPIC.id() || type == ConfigResource.Type.GROUP.id();
+        boolean isOpen = type == ConfigResource.Type.TOPIC.id()
+                || type == ConfigResource.Type.GROUP.id()
+                || type == TieringReport.RESOURCE_TYPE;
         return isOpen ? name + "=" + value : name;
     }
 
@@ -361,8 +364,10 @@ final class AdminActs {
     }
 
     private static Act config(byte type, String name, Stream<String> settings, short errorCode) {
-        return Act.of(
-                ConfigResource.Type.forId(type).name(), name, settings.collect(Collectors.joining(", ")), errorCode);
+        String kind = type == TieringReport.RESOURCE_TYPE
+                ? "TIERING"
+                : ConfigResource.Type.forId(type).name();
+        return Act.of(kind, name, settings.collect(Collectors.joining(", ")), errorCode);
     }
 
     private static List<Act> moved(

@@ -17,20 +17,25 @@ import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.apache.kafka.common.Uuid;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The folder in the remote store that holds all objects of this cluster. Object names are relative to this folder. The
- * methods do blocking I/O, and are thread-safe.
+ * methods do blocking I/O, and are thread-safe. The objects of attached topics have {@linkplain #foreign foreign} names,
+ * and cannot be deleted.
  *
  * <p>If a secret is configured, objects are encrypted in the format of {@link EncryptedUpload}. Otherwise they are
  * stored unencrypted, which takes less CPU.
  */
 final class ClusterFolder {
+    static final String PREFIX = "tiered-";
+
+    private static final String FOREIGN = "/";
     private static final String MARKER = "store";
     private static final int MAX_MARKER_BYTES = 1_024;
     private static final int MAX_INDEX_BYTES = 4 << 20;
@@ -39,29 +44,35 @@ final class ClusterFolder {
     private final ObjectStore store;
     private final String root;
     private final Optional<String> secret;
-    private @Nullable StoreKey key;
+
+    /** The key of each cluster's folder, by its name. */
+    private final Map<String, StoreKey> keys = new ConcurrentHashMap<>();
 
     ClusterFolder(ObjectStore store, Uuid storeId, Optional<String> secret) {
         this.store = store;
-        this.root = "tiered-" + storeId;
+        this.root = PREFIX + storeId;
         this.secret = secret;
     }
 
-    private synchronized StoreKey key() {
-        StoreKey known = key;
-        if (known == null) {
-            known = StoreKey.of(secret.orElseThrow(), root);
-            key = known;
-        }
-        return known;
+    /** Returns the name for something in the folder of another cluster. */
+    static String foreign(Uuid storeId, String name) {
+        return FOREIGN + PREFIX + storeId + "/" + name;
+    }
+
+    private StoreKey key(String name) {
+        String owner = name.startsWith(FOREIGN) ? name.substring(1, name.indexOf('/', 1)) : root;
+        return keys.computeIfAbsent(owner, salt -> StoreKey.of(secret.orElseThrow(), salt));
     }
 
     private String path(String name) {
+        if (name.startsWith(FOREIGN)) {
+            return name.substring(1);
+        }
         return name.isEmpty() ? root : root + "/" + name;
     }
 
     private String marker() {
-        return "version 1, key " + (secret.isPresent() ? key().fingerprint() : "none");
+        return "version 1, key " + (secret.isPresent() ? key(MARKER).fingerprint() : "none");
     }
 
     /** Creates the folder by writing a marker object, and verifies that the marker can be read back. */
@@ -130,7 +141,7 @@ final class ClusterFolder {
     }
 
     ObjectStore.Upload upload(String name) throws IOException {
-        return secret.isPresent() ? new EncryptedUpload(store, key(), path(name)) : store.create(path(name));
+        return secret.isPresent() ? new EncryptedUpload(store, key(name), path(name)) : store.create(path(name));
     }
 
     /** Downloads an uploaded object, and throws if it is damaged. */
@@ -155,7 +166,7 @@ final class ClusterFolder {
         int start = blocks.getFirst().position();
         byte[] part = new byte[Math.min(ObjectWriter.BLOCK_BYTES, end - start)];
         try (InputStream in = secret.isPresent()
-                ? new DecryptedRange(store, key(), path(name), start, end - start)
+                ? new DecryptedRange(store, key(name), path(name), start, end - start)
                 : new PlainRange(name, start, end)) {
             for (ObjectIndex.Block block : blocks) {
                 CRC32C crc = new CRC32C();
@@ -213,9 +224,9 @@ final class ClusterFolder {
     /**
      * Reads a range of an object. The result is shorter than {@code length} if the object ends before the range does.
      */
-    private byte[] read(String name, int position, int length) throws IOException {
+    byte[] read(String name, int position, int length) throws IOException {
         if (secret.isPresent()) {
-            try (InputStream in = new DecryptedRange(store, key(), path(name), position, length)) {
+            try (InputStream in = new DecryptedRange(store, key(name), path(name), position, length)) {
                 byte[] bytes = new byte[length];
                 int count = in.readNBytes(bytes, 0, length);
                 return count == length ? bytes : Arrays.copyOf(bytes, count);
@@ -296,8 +307,24 @@ final class ClusterFolder {
         store.list(path(folder), leaves);
     }
 
+    /** Passes the objects of a log, also those in the folders of its origins. */
+    void listObjects(LogFolder log, Consumer<LogFolder.Leaf> objects) throws IOException {
+        List<String> folders = new ArrayList<>(List.of(log.name()));
+        log.origins().forEach(origin -> folders.add(log.name(origin)));
+        for (String folder : folders) {
+            // The other cluster may have uploaded more than this log has attached.
+            list(folder, name -> LogFolder.Leaf.parse(name)
+                    .filter(leaf -> log.origins().isEmpty()
+                            || log.folderOf(leaf.endOffset()).equals(folder))
+                    .ifPresent(objects));
+        }
+    }
+
     /** Deletes an object, or an empty folder. */
     void delete(String name) throws IOException {
+        if (name.startsWith(FOREIGN)) {
+            throw new IOException(path(name) + " belongs to another cluster");
+        }
         store.delete(path(name));
     }
 }

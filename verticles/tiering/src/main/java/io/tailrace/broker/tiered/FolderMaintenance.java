@@ -88,7 +88,10 @@ final class FolderMaintenance {
      * order, a node that cannot find the recorded folder knows that it is configured with the wrong store. If the
      * controller has chosen another node's folder, this one is removed again.
      */
-    private Future<?> claim() {
+    Future<?> claim() {
+        if (dependencies.metadata().image().remote().storeId().isPresent()) {
+            return Future.succeededFuture();
+        }
         Uuid id = proposedId == null ? Uuid.randomUuid() : proposedId;
         Future<Void> created = proposedId == null ? inStore(id, ClusterFolder::create) : Future.succeededFuture();
         return created.onSuccess(verified -> proposedId = id)

@@ -4,14 +4,19 @@ package io.tailrace.broker.tiered;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.RemoteSpan;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.Uuid;
 
-/** Builds and parses the names of one remote log's folder and of the objects in it. */
-record LogFolder(Uuid topicId, int partition, long generation) {
+/**
+ * Builds and parses the names of one remote log's folder and of the objects in it.
+ *
+ * @param origins where the older objects of an attached log are
+ */
+record LogFolder(Uuid topicId, int partition, long generation, List<RemoteLog.Origin> origins) {
     private static final Pattern FOLDER = Pattern.compile("([\\w-]{22})\\.(\\d{1,9})\\.(\\d{1,18})");
 
     /** Matches an object's name. The suffix {@code .tmp} marks an unfinished upload to a store that is a directory. */
@@ -42,8 +47,12 @@ record LogFolder(Uuid topicId, int partition, long generation) {
         }
     }
 
+    LogFolder(Uuid topicId, int partition, long generation) {
+        this(topicId, partition, generation, List.of());
+    }
+
     static LogFolder of(PartitionKey partition, RemoteLog log) {
-        return new LogFolder(partition.topicId(), partition.partition(), log.generation());
+        return new LogFolder(partition.topicId(), partition.partition(), log.generation(), log.neededOrigins());
     }
 
     /** Parses a folder's name. Returns empty if it is not in the format that Tailrace writes. */
@@ -78,7 +87,25 @@ record LogFolder(Uuid topicId, int partition, long generation) {
         return topicId + "." + partition + "." + generation;
     }
 
+    /** Returns the name of the log's folder within the folder of another cluster. */
+    String name(RemoteLog.Origin origin) {
+        return ClusterFolder.foreign(
+                origin.storeId(), new LogFolder(origin.topicId(), partition, origin.generation()).name());
+    }
+
+    /** Returns the name of the folder that has the object with this end offset. */
+    String folderOf(long endOffset) {
+        return origins.stream()
+                .filter(origin -> endOffset <= origin.endOffset())
+                .findFirst()
+                .map(this::name)
+                .orElseGet(this::name);
+    }
+
     String resolve(String leaf) {
-        return name() + "/" + leaf;
+        String folder = origins.isEmpty()
+                ? name()
+                : Leaf.parse(leaf).map(it -> folderOf(it.endOffset())).orElseGet(this::name);
+        return folder + "/" + leaf;
     }
 }

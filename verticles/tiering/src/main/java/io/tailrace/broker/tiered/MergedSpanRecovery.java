@@ -58,9 +58,12 @@ record MergedSpanRecovery(ClusterFolder folder, LogFolder log, RemoteSpan group)
 
     /** Visits each completely uploaded object in the merged span's offset range, except the last object. */
     private void forEachLeaf(Consumer<LogFolder.Leaf> visitor) throws IOException {
-        folder.list(log.name(), name -> LogFolder.Leaf.parse(name)
-                .filter(leaf -> leaf.endOffset() > group.startOffset() && leaf.endOffset() < group.endOffset())
-                .filter(leaf -> !leaf.isUnfinished())
-                .ifPresent(visitor));
+        folder.listObjects(log, leaf -> {
+            if (leaf.endOffset() > group.startOffset()
+                    && leaf.endOffset() < group.endOffset()
+                    && !leaf.isUnfinished()) {
+                visitor.accept(leaf);
+            }
+        });
     }
 }

@@ -10,6 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
@@ -44,15 +45,20 @@ final class StoreThreads {
     }
 
     <T> Future<T> run(Uuid storeId, Task<T> task) {
-        if (isClosed) {
-            return Future.failedFuture(new IOException("the node stops"));
-        }
         ClusterFolder folder = lastFolder != null && storeId.equals(lastStoreId)
                 ? lastFolder
                 : new ClusterFolder(store, storeId, secret);
         lastFolder = folder;
         lastStoreId = storeId;
-        Future<T> result = executor.executeBlocking(() -> task.run(folder), false);
+        return call(() -> task.run(folder));
+    }
+
+    /** Runs work that needs no particular folder. */
+    <T> Future<T> call(Callable<T> work) {
+        if (isClosed) {
+            return Future.failedFuture(new IOException("the node stops"));
+        }
+        Future<T> result = executor.executeBlocking(work, false);
         running.add(result);
         return result.andThen(done -> running.remove(result));
     }

@@ -23,7 +23,7 @@ import java.util.stream.LongStream;
  * image can reference.
  *
  * <p>This is safe with an outdated image, so a former leader that still sweeps does no harm. Files whose names are not
- * in Tailrace's format are left alone. Nothing is deleted while the store is {@linkplain StoreAhead ahead}. The methods do
+ * in Tailrace's format are left alone, and so are the folders of other clusters. Nothing is deleted while the store is {@linkplain StoreAhead ahead}. The methods do
  * blocking I/O.
  */
 record Sweep(ClusterFolder folder, ClusterImage image) {
@@ -37,6 +37,11 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
      * @param missing the spans that lack objects in the store
      */
     record Result(boolean isComplete, List<RemoteSpan> missing) {}
+
+    /** Applies the predicate to each object of a log. Returns false if garbage remains that it has to delete. */
+    private interface Pass {
+        boolean run(Predicate<LogFolder.Leaf> isGarbage) throws IOException;
+    }
 
     /** Sums up the objects that a listing has found in the offset range of one span. */
     private static final class Tally {
@@ -107,13 +112,29 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
         }
         LogFolder logFolder = LogFolder.of(partition, log);
         int leaderEpoch = partition.in(image).orElseThrow().leaderEpoch();
+        return compare(folder, logFolder, log, leaderEpoch, isGarbage -> deleteIf(logFolder, isGarbage));
+    }
+
+    /** Returns the spans of a log that lack objects, and deletes nothing. */
+    static List<RemoteSpan> missing(ClusterFolder folder, LogFolder logFolder, RemoteLog log) throws IOException {
+        Pass listing = isGarbage -> {
+            folder.listObjects(logFolder, leaf -> {
+                boolean unused = isGarbage.test(leaf);
+            });
+            return true;
+        };
+        return compare(folder, logFolder, log, 0, listing).missing();
+    }
+
+    private static Result compare(ClusterFolder folder, LogFolder logFolder, RemoteLog log, int leaderEpoch, Pass pass)
+            throws IOException {
         List<RemoteSpan> missing = new ArrayList<>();
         List<RemoteSpan> spans = log.spans();
         do {
             NavigableMap<Long, RemoteSpan> byEnd = new TreeMap<>();
             spans.forEach(span -> byEnd.put(span.endOffset(), span));
             Map<RemoteSpan, Tally> tallies = new HashMap<>();
-            boolean isComplete = deleteIf(logFolder, leaf -> {
+            boolean isComplete = pass.run(leaf -> {
                 if (leaf.endOffset() <= log.startOffset()) {
                     return true;
                 }
@@ -163,9 +184,10 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
     /** Lists a folder and deletes garbage in it. Returns false if more may remain. */
     private boolean deleteIf(LogFolder log, Predicate<LogFolder.Leaf> isGarbage) throws IOException {
         List<String> garbage = new ArrayList<>();
-        folder.list(log.name(), name -> {
-            if (LogFolder.Leaf.parse(name).filter(isGarbage).isPresent() && garbage.size() < MAX_DELETIONS) {
-                garbage.add(name);
+        String own = log.name();
+        folder.listObjects(log, leaf -> {
+            if (isGarbage.test(leaf) && log.folderOf(leaf.endOffset()).equals(own) && garbage.size() < MAX_DELETIONS) {
+                garbage.add(leaf.name());
             }
         });
         for (String name : garbage) {

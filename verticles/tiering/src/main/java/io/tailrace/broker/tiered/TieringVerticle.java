@@ -10,18 +10,23 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.protocol.AttachRequest;
+import io.tailrace.protocol.StoreListing;
 import io.tailrace.protocol.TieringReport;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,6 +65,9 @@ public final class TieringVerticle extends VerticleBase {
     private Map<PartitionKey, LedPartition> led = new LinkedHashMap<>();
     private LedPartition.Services services;
     private FolderMaintenance folder;
+    private TopicDescriber describer;
+    private StoreCommands commands;
+    private volatile boolean isStarted;
     private long tickId;
     private boolean isTicking;
     private boolean isStopped;
@@ -75,12 +83,15 @@ public final class TieringVerticle extends VerticleBase {
         StoreThreads threads = new StoreThreads(
                 vertx,
                 "tailrace-remote-upload",
-                MAX_UPLOADS + MAX_SURVEYS + MAX_SPLITS + MAX_SWEEPS + 1,
+                MAX_UPLOADS + MAX_SURVEYS + MAX_SPLITS + MAX_SWEEPS + 2,
                 dependencies.stores().get(),
                 settings.secret());
         services = new LedPartition.Services(settings, dependencies, threads, budget);
         folder = new FolderMaintenance(settings, dependencies, threads);
+        describer = new TopicDescriber(settings, dependencies, threads);
+        commands = new StoreCommands(vertx, settings, dependencies, folder);
         tickId = Metronome.setPeriodic(vertx, TICK_MS, this::tick);
+        isStarted = true;
         return Future.succeededFuture();
     }
 
@@ -88,13 +99,34 @@ public final class TieringVerticle extends VerticleBase {
     public Future<?> stop() {
         isStopped = true;
         vertx.cancelTimer(tickId);
-        return services.threads().close();
+        return Future.join(services.threads().close(), commands.close());
+    }
+
+    /** Serves {@code tailrace tiering list} from any thread. The result is empty while the work continues. */
+    public Future<Optional<StoreListing>> list(StoreListing.Query query) {
+        return onContext(() -> commands.list(query));
+    }
+
+    /** Serves {@code tailrace tiering attach} from any thread. The report is empty while the work continues. */
+    public Future<Optional<String>> attach(AttachRequest request) {
+        return onContext(() -> commands.attach(request));
+    }
+
+    private <T> Future<T> onContext(Supplier<Future<T>> work) {
+        if (!isStarted) {
+            return Future.failedFuture(new IOException("the node is still starting"));
+        }
+        Promise<T> result = Promise.promise();
+        context.runOnContext(
+                begun -> Future.succeededFuture().compose(ready -> work.get()).onComplete(result));
+        return result.future();
     }
 
     private void tick() {
         ClusterImage image = dependencies.metadata().image();
         boolean hasTieredTopics = image.topics().values().stream().anyMatch(RemoteImage::isTiered);
         folder.tick(image, hasTieredTopics);
+        describer.tick();
         if (!isTicking && (hasTieredTopics || !led.isEmpty())) {
             isTicking = true;
             Future.all(dependencies.bus().askAll(new DescribePartitions()))
