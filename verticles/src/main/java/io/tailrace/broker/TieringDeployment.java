@@ -9,6 +9,7 @@ import io.tailrace.broker.log.RemoteStore;
 import io.tailrace.broker.log.SyncPriority;
 import io.tailrace.broker.metrics.NodeMetrics;
 import io.tailrace.broker.metrics.RemoteStorageMeters;
+import io.tailrace.broker.store.Deadlines;
 import io.tailrace.broker.tiered.BackupCopy;
 import io.tailrace.broker.tiered.RemoteReader;
 import io.tailrace.broker.tiered.TieringDependencies;
@@ -19,6 +20,8 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.log.disk.Disk;
+import io.tailrace.protocol.AttachRequest;
+import io.tailrace.protocol.StoreListing;
 import io.tailrace.protocol.TieringReport;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
@@ -110,6 +113,13 @@ final class TieringDeployment implements CommandConfigsApi.Resource {
 
     @Override
     public Future<DescribeConfigsResponseData> describe(DescribeConfigsRequestData request, boolean isFromNode) {
+        Optional<StoreListing.Query> query = StoreListing.Query.of(request);
+        if (query.isPresent()) {
+            return inStore(it -> it.list(query.get()))
+                    .map(listing -> listing.map(StoreListing::rows).orElse(StoreListing.WORKING))
+                    .map(rows -> CommandConfigsApi.described(request, Outcome.ok(), rows.entrySet()))
+                    .otherwise(cause -> CommandConfigsApi.described(request, refused(cause), List.of()));
+        }
         String place = rules.map(it -> it.address().toString()).orElse("");
         Map<String, String> rows = TieringReport.rows(place, status.topics(), problems(true));
         return Future.succeededFuture(CommandConfigsApi.described(request, Outcome.ok(), rows.entrySet()));
@@ -118,7 +128,19 @@ final class TieringDeployment implements CommandConfigsApi.Resource {
     @Override
     public Future<IncrementalAlterConfigsResponseData> command(
             IncrementalAlterConfigsRequestData request, boolean isFromNode) {
-        return Future.succeededFuture(CommandConfigsApi.reported(
-                request, Outcome.refused(Errors.INVALID_REQUEST, "Tiered storage has no commands.")));
+        return inStore(it -> it.attach(AttachRequest.of(request)))
+                .map(report -> new Outcome(Errors.NONE, report.orElse(AttachRequest.WORKING)))
+                .otherwise(TieringDeployment::refused)
+                .map(outcome -> CommandConfigsApi.reported(request, outcome));
+    }
+
+    private <T> Future<T> inStore(Function<TieringVerticle, Future<T>> command) {
+        return tiering.isEmpty()
+                ? Future.failedFuture("this node has no remote store; set remote.storage.to on all nodes")
+                : Future.succeededFuture(tiering.get()).compose(command);
+    }
+
+    private static Outcome refused(Throwable cause) {
+        return Outcome.refused(Errors.INVALID_REQUEST, Deadlines.reason(cause));
     }
 }
