@@ -138,13 +138,16 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
                     Future<RemoteBatches> batches =
                             use(place, false, block -> block.open(place.index().aborted()));
                     long next = place.block().endOffset();
-                    int count = Math.min(
-                            MAX_READ_AHEAD_BLOCKS, 2 * sequences.getOrDefault(folder.name() + "@" + offset, 0));
-                    sequences.putLast(folder.name() + "@" + next, Math.max(1, count));
+                    // A reader that takes a block in several fetches keeps the read-ahead that its first one set.
+                    int count = Math.clamp(
+                            2L * sequences.getOrDefault(folder.name() + "@" + offset, 0),
+                            sequences.getOrDefault(folder.name() + "@" + next, 1),
+                            MAX_READ_AHEAD_BLOCKS);
+                    sequences.putLast(folder.name() + "@" + next, count);
                     if (sequences.size() > MAX_SEQUENCES) {
                         sequences.pollFirstEntry();
                     }
-                    readAhead(folder, log, next, Math.max(1, count));
+                    readAhead(folder, log, next, count);
                     return batches;
                 })
                 .recover(cause -> cause instanceof DamagedObjectException
