@@ -16,6 +16,15 @@ import java.util.stream.Collectors;
 final class SlowBucket implements AutoCloseable {
     final AtomicInteger heldDeletions = new AtomicInteger();
     final AtomicLong downloadedBytes = new AtomicLong();
+
+    /** Counts the GET requests, which include listings. */
+    final AtomicInteger reads = new AtomicInteger();
+
+    /** Counts the downloads of records, as opposed to indexes and descriptions. */
+    final AtomicInteger recordReads = new AtomicInteger();
+
+    final AtomicInteger maxReadsInFlight = new AtomicInteger();
+    private int readsInFlight;
     volatile boolean holdsDeletions;
     volatile long readDelayMs;
 
@@ -46,21 +55,30 @@ final class SlowBucket implements AutoCloseable {
             }
             case "DELETE" -> {
                 if (holdsDeletions) {
-                    heldDeletions.incrementAndGet();
+                    heldDeletions.addAndGet(isRecords(name) ? 1 : 0);
                 } else {
                     objects.remove(name);
                     request.response().end();
                 }
             }
             default -> {
-                if (name.isEmpty()) {
-                    request.response().end(list(request.getParam("prefix")));
-                } else {
-                    Future<?> delay = readDelayMs == 0 ? Future.succeededFuture() : vertx.timer(readDelayMs);
-                    delay.onSuccess(over -> read(request, objects.get(name)));
-                }
+                reads.incrementAndGet();
+                maxReadsInFlight.accumulateAndGet(++readsInFlight, Math::max);
+                Future<?> delay = readDelayMs == 0 ? Future.succeededFuture() : vertx.timer(readDelayMs);
+                delay.onSuccess(over -> {
+                    readsInFlight--;
+                    if (name.isEmpty()) {
+                        request.response().end(list(request.getParam("prefix")));
+                    } else {
+                        read(request, name);
+                    }
+                });
             }
         }
+    }
+
+    private static boolean isRecords(String name) {
+        return name.matches(".*/\\d{20}-[^/]*");
     }
 
     private String list(String prefix) {
@@ -72,7 +90,8 @@ final class SlowBucket implements AutoCloseable {
                 .collect(Collectors.joining("", "<ListBucketResult>", "</ListBucketResult>"));
     }
 
-    private void read(HttpServerRequest request, Buffer object) {
+    private void read(HttpServerRequest request, String name) {
+        Buffer object = objects.get(name);
         if (object == null) {
             request.response().setStatusCode(404).end("<Error><Code>NoSuchKey</Code></Error>");
             return;
@@ -80,6 +99,10 @@ final class SlowBucket implements AutoCloseable {
         String[] range = request.getHeader("range").split("[=-]", -1);
         int end = Math.min(object.length(), Integer.parseInt(range[2]) + 1);
         downloadedBytes.addAndGet(end - Long.parseLong(range[1]));
+        // The name of an object ends with the size of its records.
+        if (isRecords(name) && Integer.parseInt(range[1]) < Integer.parseInt(name.replaceFirst(".*-", ""))) {
+            recordReads.incrementAndGet();
+        }
         request.response().setStatusCode(206).end(object.getBuffer(Integer.parseInt(range[1]), end));
     }
 

@@ -8,11 +8,14 @@ import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.NodeJvm;
 import io.tailrace.broker.NodeProcess;
 import io.tailrace.broker.StockClients;
+import io.tailrace.support.Minio;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -21,23 +24,46 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** A node with a heap of 256 MB, as the chart's default memory gives it. */
+/** A node with the limits that the launcher computes for the chart's default memory of 1 GiB. */
 @Tag("cluster")
 final class TieredLargeRecordsIT {
     private static final int PARTITIONS = 6;
+    private static final List<String> JVM = Stream.concat(
+                    NodeJvm.SMALL.stream(), Stream.of("-XX:MaxDirectMemorySize=384m", "-XX:+ExitOnOutOfMemoryError"))
+            .toList();
 
     @TempDir
     private Path dir;
 
     @Test
     void recordsOf45MegabytesPassThroughTheStore() throws Exception {
+        passThrough(new Tiers(dir).settings());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void recordsOf45MegabytesPassThroughMinio(boolean isEncrypted) throws Exception {
+        try (Minio minio = Minio.start(dir.resolve("minio"))) {
+            minio.createBucket("large");
+            Map<String, String> settings = Tiers.map(new Tiers(dir).settings());
+            settings.putAll(minio.settings("remote.storage", "large"));
+            if (isEncrypted) {
+                settings.put("remote.storage.secret", "the secret of the tests");
+            }
+            passThrough(Stores.pairs(settings));
+        }
+    }
+
+    private void passThrough(String... settings) throws Exception {
         byte[] value = new byte[45_000_000];
         new Random(1).nextBytes(value);
         List<TopicPartition> partitions = IntStream.range(0, PARTITIONS)
                 .mapToObj(index -> new TopicPartition("large", index))
                 .toList();
-        try (NodeProcess node = NodeProcess.start(dir.resolve("node"), NodeJvm.SMALL, new Tiers(dir).settings())) {
+        try (NodeProcess node = NodeProcess.start(dir.resolve("node"), JVM, settings)) {
             StockClients clients = new StockClients() {
                 @Override
                 public String address() {
