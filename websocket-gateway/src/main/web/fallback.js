@@ -207,7 +207,7 @@ export class EventSocket {
       this.#say({ type: 'assigned', id, partition, offset, token: part(mark, partition) });
     } else if (event === 'gone') {
       this.#forget(id);
-      this.#refuse({ id }, 'unknown-topic', data.text);
+      this.#refuse({ id }, data.code ?? 'unknown-topic', data.text);
     } else if (event !== 'open') {
       this.#say({ type: event, id, ...data });
     }

@@ -349,6 +349,9 @@ public final class LogReads {
         if (result.error() == Errors.OFFSET_OUT_OF_RANGE) {
             return new ReadOutcome.OutOfRange<>(result.logStartOffset(), result.highWatermark());
         }
+        if (result.error() == Errors.CORRUPT_MESSAGE) {
+            return new ReadOutcome.Lost<>();
+        }
         if (result.error() != Errors.NONE) {
             return refused(partition);
         }

@@ -26,6 +26,9 @@ public sealed interface ReadOutcome<B> {
     /** A temporary failure, such as a missing leader, an offline disk or overload. */
     record Unavailable<B>() implements ReadOutcome<B> {}
 
+    /** Tiered storage has lost the records at this position, and found no other copy. */
+    record Lost<B>() implements ReadOutcome<B> {}
+
     /** The topic was deleted. */
     record Gone<B>() implements ReadOutcome<B> {}
 

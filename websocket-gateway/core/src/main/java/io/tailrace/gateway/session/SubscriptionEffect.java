@@ -58,4 +58,7 @@ public sealed interface SubscriptionEffect<B> {
 
     /** The topic was deleted: notify the subscriber and remove the subscription. The machine is closed. */
     record EndAsGone<B>() implements SubscriptionEffect<B> {}
+
+    /** The records at an offset are lost: notify the subscriber and remove the subscription. The machine is closed. */
+    record EndAsLost<B>(int partition, long offset) implements SubscriptionEffect<B> {}
 }

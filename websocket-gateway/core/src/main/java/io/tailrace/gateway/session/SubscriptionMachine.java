@@ -335,6 +335,10 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
             }
             case ReadOutcome.Unavailable<B> it -> retry(place);
             case ReadOutcome.Gone<B> it -> end();
+            case ReadOutcome.Lost<B> it -> {
+                onClosed();
+                decide(new SubscriptionEffect.EndAsLost<>(place.partition, position.offset()));
+            }
             case ReadOutcome.Skipped<B> it -> {}
         }
     }

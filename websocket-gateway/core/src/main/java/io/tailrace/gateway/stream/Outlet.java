@@ -28,6 +28,9 @@ public interface Outlet {
     /** Reports that the topic was deleted, which has ended the subscription. */
     void gone();
 
+    /** Reports that the next records are lost, which has ended the subscription. */
+    void lost(String text);
+
     /** Whether the socket is full. After returning true, the outlet must call {@link SubscriptionHost#socketDrained} when it has room. */
     boolean isFull();
 

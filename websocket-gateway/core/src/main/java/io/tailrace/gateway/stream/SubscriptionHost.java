@@ -345,6 +345,11 @@ public final class SubscriptionHost implements TailMember {
                 leave();
                 outlet.gone();
             }
+            case SubscriptionEffect.EndAsLost<Buffer> it -> {
+                leave();
+                outlet.lost(topic.name() + "-" + it.partition() + " cannot be read at offset " + it.offset()
+                        + ": the records there are missing or damaged, in the remote store and on the nodes");
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.routes;
 
+import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Grant;
 import io.tailrace.gateway.access.Visitor;
@@ -244,7 +245,16 @@ final class EventStream implements Outlet, Pulsed, Connection {
 
     @Override
     public void gone() {
-        event("gone", new JsonObject().put("text", "the topic was deleted"));
+        endWith(new JsonObject().put("text", "the topic was deleted"));
+    }
+
+    @Override
+    public void lost(String text) {
+        endWith(new JsonObject().put("text", text).put("code", ErrorCode.INTERNAL.text()));
+    }
+
+    private void endWith(JsonObject reason) {
+        event("gone", reason);
         ending = true;
         writeOn();
     }

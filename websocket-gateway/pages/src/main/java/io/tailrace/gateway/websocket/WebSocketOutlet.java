@@ -114,6 +114,11 @@ final class WebSocketOutlet implements Outlet, GroupSubscription.GroupOutlet {
     }
 
     @Override
+    public void lost(String text) {
+        refused(ErrorCode.INTERNAL, text);
+    }
+
+    @Override
     public void revoked(Set<Integer> partitions, long withinMs) {
         writer.send(new ServerFrame.Revoked(id, partitions, withinMs));
     }
