@@ -14,8 +14,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.backups.Backups;
+import io.tailrace.client.ClientOptions;
+import io.tailrace.client.Start;
+import io.tailrace.client.TailraceClient;
 import io.tailrace.log.TopicSettings;
+import io.vertx.core.Vertx;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,6 +33,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -188,6 +195,20 @@ final class TieredRepairIT {
                             "remote store",
                             "tailrace tiering status")
                     .endsWith("exit 1");
+            assertThat(Tiers.send(
+                            HttpRequest.newBuilder(URI.create(node.web() + "/v1/topics/events/records?from=earliest"))
+                                    .header("accept", "text/event-stream")))
+                    .contains("value-2-", "event: gone", "events-0 cannot be read at offset 3", "remote store");
+            Vertx vertx = Vertx.vertx();
+            try {
+                var records = TailraceClient.create(vertx, ClientOptions.of(node.address()))
+                        .consumer(new StringDeserializer(), new StringDeserializer())
+                        .readToEnd("events", Start.earliest());
+                assertThatThrownBy(() -> records.collect().last().await().atMost(Tiers.TIMEOUT))
+                        .hasMessageContainingAll("events-0 cannot be read at offset 3", "remote store");
+            } finally {
+                vertx.close().await();
+            }
             assertThat(Backups.command(node, "tiering", "status")).contains("offsets 3 to 5 cannot be read");
         }
     }
@@ -228,6 +249,37 @@ final class TieredRepairIT {
             assertThat(Backups.command(node, "consume", "events", "--end"))
                     .contains("value-3-", "value-8-", "cannot be read at offset 9")
                     .doesNotContain("value-12-");
+        }
+    }
+
+    @Test
+    void aLostTransactionIndexStopsUploadsUntilItIsRebuilt() throws Exception {
+        try (BrokerFixture node = start();
+                KafkaProducer<byte[], byte[]> producer = node.producer("transactional.id", "a")) {
+            node.topic("events", 1, topicSettings("local.retention.bytes", "-2", "remote.log.copy.disable", "true"));
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(Tiers.record(EVENTS, 0, null)).get();
+            producer.abortTransaction();
+            producer.beginTransaction();
+            producer.send(Tiers.record(EVENTS, 1, null)).get(); // waits for the marker of the first transaction
+            producer.commitTransaction();
+            write(node, EVENTS, 2, 7);
+        }
+        Files.delete(files("data/events-0", ".*txnindex").getFirst());
+        try (BrokerFixture node = start();
+                Admin admin = node.admin()) {
+            configure(admin, EVENTS, "remote.log.copy.disable", "false", "local.retention.bytes", "1");
+            eventually(() -> assertThat(Backups.command(node, "tiering", "status"))
+                    .contains("the transaction index is corrupt"));
+        }
+        for (Path snapshot : files("data/events-0", ".*snapshot")) {
+            Files.delete(snapshot);
+        }
+        try (BrokerFixture node = start();
+                Admin admin = node.admin()) {
+            awaitLocalStart(admin, EVENTS, 3);
+            assertThat(read(node, EVENTS, "isolation.level", "read_committed")).isEqualTo(numbers(1, 7));
         }
     }
 

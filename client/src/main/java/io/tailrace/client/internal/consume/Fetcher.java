@@ -336,8 +336,9 @@ public final class Fetcher {
         } else if (error == Errors.OFFSET_OUT_OF_RANGE) {
             reposition(cursor);
         } else if (error == Errors.CORRUPT_MESSAGE) {
-            failure.accept(error.exception("%s cannot be read at offset %d: the broker reports a corrupt batch there, or records that its remote store has lost"
-                    .formatted(cursor.partition, cursor.offset)));
+            failure.accept(error.exception(
+                    "%s cannot be read at offset %d: the broker reports a corrupt batch there, or records that its remote store has lost"
+                            .formatted(cursor.partition, cursor.offset)));
         } else if (error != Errors.NONE) {
             if (!Retries.isRetriable(error.exception())) {
                 throw error.exception();

@@ -29,6 +29,7 @@ final class BlockCopier {
     private final NavigableMap<Long, Integer> epochs = new TreeMap<>();
     private final LongConsumer afterRead;
     private final RecordBatchView batch = new RecordBatchView();
+    private final TransactionCheck transactions = new TransactionCheck();
     private final int sizeBytes;
     private final long expectedEnd;
     private final ByteBuffer buffer;
@@ -39,6 +40,7 @@ final class BlockCopier {
         for (ReadForUpload.Reply read : reads) {
             read.records().slices().forEach(slice -> slices.add((LogSlice.OfFile) slice));
             epochs.putAll(read.epochs());
+            read.aborted().forEach(transactions::add);
         }
         this.afterRead = afterRead;
         this.sizeBytes = slices.stream().mapToInt(LogSlice.OfFile::sizeBytes).sum();
@@ -127,6 +129,12 @@ final class BlockCopier {
         int epoch = batch.partitionLeaderEpoch();
         if (batch.baseOffset() < endOffset || (expected != null && epoch != -1 && epoch != expected.getValue())) {
             throw corrupt();
+        }
+        if (!transactions.accept(batch)) {
+            throw new StorageException(
+                    StorageException.Kind.CORRUPT,
+                    "the transaction index is corrupt near offset " + batch.baseOffset()
+                            + ". If no other replica takes over, stop the node and delete the partition's .snapshot files");
         }
         lastEpoch = epoch;
         endOffset = batch.nextOffset();

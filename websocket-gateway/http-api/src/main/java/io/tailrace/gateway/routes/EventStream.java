@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.routes;
 
-import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Grant;
 import io.tailrace.gateway.access.Visitor;
@@ -14,6 +13,7 @@ import io.tailrace.gateway.presence.Member;
 import io.tailrace.gateway.search.Older;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
+import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.From;
 import io.tailrace.gateway.session.GapReason;
 import io.tailrace.gateway.session.KeyScope;
