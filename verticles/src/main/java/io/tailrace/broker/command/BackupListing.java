@@ -9,6 +9,7 @@ import io.tailrace.broker.backup.format.RestorePoint;
 import io.tailrace.broker.backup.restore.PointSurvey;
 import io.tailrace.broker.backup.restore.RestoredCluster;
 import io.tailrace.broker.store.ObjectStore;
+import io.tailrace.broker.store.Secrets;
 import io.tailrace.cluster.access.AccessImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -30,14 +31,14 @@ record BackupListing(PrintWriter out) {
     /** Limits the listed deletions, because each one requires reading a catalog. */
     private static final int MAX_DELETIONS = 50;
 
-    void print(ObjectStore store, String secret, Optional<String> only) throws IOException {
+    void print(ObjectStore store, Secrets secrets, Optional<String> only) throws IOException {
         List<String> names = BackupFolder.names(store);
         if (only.isPresent() || names.isEmpty()) {
-            print(RestorePoint.folder(store, secret, only));
+            print(RestorePoint.folder(store, secrets, only));
             return;
         }
         for (String name : names) {
-            Optional<BackupFolder> folder = BackupFolder.open(store, name, secret);
+            Optional<BackupFolder> folder = BackupFolder.open(store, name, secrets);
             if (folder.isPresent()) {
                 print(folder.get());
             } else {

@@ -103,10 +103,10 @@ final class RestoreCommand {
         try (ObjectStore store =
                 rules.address().open(vertx, rules.timeoutMs(), config.metadata().dir())) {
             if (call.has("--list")) {
-                new BackupListing(out).print(store, rules.secret(), call.value("--backup"));
+                new BackupListing(out).print(store, rules.secrets(), call.value("--backup"));
             } else {
                 Consumer<String> warnings = warning -> out.println("Warning: " + warning);
-                restore(RestorePoint.find(store, rules.secret(), call.value("--backup"), atMs, warnings), config, out);
+                restore(RestorePoint.find(store, rules.secrets(), call.value("--backup"), atMs, warnings), config, out);
             }
             return 0;
         } catch (DamagedObjectException damaged) {

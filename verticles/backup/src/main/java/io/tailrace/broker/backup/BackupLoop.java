@@ -7,6 +7,7 @@ import io.tailrace.broker.store.StoreLostException;
 import io.tailrace.protocol.time.SteadyClock;
 import java.io.IOException;
 import java.security.SecureRandom;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -38,7 +39,7 @@ final class BackupLoop implements BackupDriver.Host {
 
     private final BackupRules rules;
     private final BackupDependencies services;
-    private final FolderCache folders;
+    private final SecretChange secretChange;
     private final BackupNodes nodes;
     private final Deadlines deadlines;
     private final Supplier<BackupState> state;
@@ -82,7 +83,7 @@ final class BackupLoop implements BackupDriver.Host {
             Consumer<BackupState> publish) {
         this.rules = rules;
         this.services = services;
-        this.folders = folders;
+        this.secretChange = new SecretChange(rules, folders, nodes);
         this.nodes = nodes;
         this.deadlines = deadlines;
         this.state = state;
@@ -107,6 +108,10 @@ final class BackupLoop implements BackupDriver.Host {
         rounds.execute(this::tick);
     }
 
+    List<String> secretNotes() {
+        return secretChange.notes();
+    }
+
     void stop() {
         rounds.shutdown();
         checks.shutdown();
@@ -125,6 +130,7 @@ final class BackupLoop implements BackupDriver.Host {
             driver.endRun();
             failures = 0;
         }
+        secretChange.tick(services.metadata().image(), SteadyClock.nowMs());
         long periodMs = failures == 0
                 ? rules.intervalMs()
                 : Math.min(rules.intervalMs(), FIRST_RETRY_MS << Math.min(failures - 1, FAILURES_BEFORE_REPORT));
@@ -191,7 +197,7 @@ final class BackupLoop implements BackupDriver.Host {
 
     @Override
     public BackupFolder folder(String id) throws IOException {
-        return folders.withId(id);
+        return secretChange.folder(id, services.metadata().image());
     }
 
     @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup;
 
+import io.tailrace.broker.store.Secrets;
 import io.tailrace.broker.store.StoreAddress;
 
 /**
@@ -12,7 +13,7 @@ import io.tailrace.broker.store.StoreAddress;
  */
 public record BackupRules(
         StoreAddress address,
-        String secret,
+        Secrets secrets,
         long intervalMs,
         long retentionMs,
         long timeoutMs,

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** This node's view of the cluster's backup, built from the controller's reports. Thread-safe. */
@@ -25,6 +26,7 @@ public final class BackupStatus {
 
     private volatile BackupState state = BackupState.STARTING;
     private volatile Map<String, String> restoreProblems = Map.of();
+    private volatile Supplier<List<String>> secretNotes = List::of;
 
     BackupStatus(BackupRules rules, MetadataView metadata) {
         this.rules = rules;
@@ -37,6 +39,10 @@ public final class BackupStatus {
 
     void state(BackupState reported) {
         state = reported;
+    }
+
+    void secretNotes(Supplier<List<String>> source) {
+        secretNotes = source;
     }
 
     /** Replaces the reasons why restores stall, which are keyed by topic name. */
@@ -64,7 +70,7 @@ public final class BackupStatus {
                 rows,
                 BackupProtocol.NOTE,
                 Stream.concat(
-                                known.notes().stream(),
+                                Stream.concat(known.notes().stream(), secretNotes.get().stream()),
                                 incidents(known, image)
                                         .filter(it -> !it.isProblem())
                                         .map(Incident::message))

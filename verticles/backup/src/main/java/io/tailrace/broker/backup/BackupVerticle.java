@@ -165,7 +165,7 @@ public final class BackupVerticle extends VerticleBase {
     }
 
     private Future<?> start(ObjectStore store) {
-        folders = new FolderCache(store, rules.secret());
+        folders = new FolderCache(store, rules.secrets());
         saved.start(folders());
         RestoreLoop restores = new RestoreLoop(
                 services,
@@ -176,6 +176,7 @@ public final class BackupVerticle extends VerticleBase {
             status.state(state);
             publish(new BackupCall.CurrentState(state));
         });
+        status.secretNotes(loop::secretNotes);
         onStop = () -> {
             loop.stop();
             store.close();
@@ -297,7 +298,9 @@ public final class BackupVerticle extends VerticleBase {
             }
             BackupCall.Uploaded uploaded =
                     new ExtentCopier(folder, logs, random, hasTime, ExtentCopier.OBJECT_BYTES).copy(request);
-            saved.onUploaded(request, uploaded);
+            if (!request.ranges().isEmpty()) { // SecretChange sends empty requests
+                saved.onUploaded(request, uploaded);
+            }
             return uploaded;
         });
     }

@@ -6,6 +6,7 @@ import io.tailrace.broker.backup.format.PartitionCopy;
 import io.tailrace.broker.backup.format.RestorePoint;
 import io.tailrace.broker.backup.format.RestoredBatches;
 import io.tailrace.broker.store.ObjectStore;
+import io.tailrace.broker.store.Secrets;
 import io.tailrace.broker.store.StoreAddress;
 import io.tailrace.broker.store.StoreKey;
 import io.tailrace.cluster.bus.PartitionKey;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
@@ -54,7 +56,7 @@ final class ModelCluster implements BackupDriver.Host {
     static BackupRules rules(long retentionMs, long partitionWaitMs) {
         return new BackupRules(
                 new StoreAddress.InDirectory(Path.of("unused")),
-                "",
+                Secrets.of(Optional.empty()),
                 INTERVAL_MS,
                 retentionMs,
                 1,

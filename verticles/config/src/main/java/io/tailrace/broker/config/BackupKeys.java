@@ -2,6 +2,7 @@
 package io.tailrace.broker.config;
 
 import io.tailrace.broker.backup.BackupRules;
+import io.tailrace.broker.store.Secrets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -17,6 +18,11 @@ public final class BackupKeys {
             "backup.secret",
             "text of " + StoreKeys.MIN_SECRET_LENGTH + " characters or more",
             "Encrypts the backup; the same on all nodes. Keep a copy elsewhere: no restore is possible without it.");
+
+    static final Key<Optional<String>> PREVIOUS = Key.password(
+            "backup.previous.secrets",
+            "secrets, one on each line",
+            "The secrets that backup.secret replaces. Points continue during the rolling restart, and earlier ones stay readable.");
 
     static final Key<Long> INTERVAL =
             Key.number("backup.interval.ms", 5_000, 10, "milliseconds", "The time between two points of the backup.");
@@ -59,7 +65,7 @@ public final class BackupKeys {
             "Holds one object of up to 128 MiB on its way to a bucket; best on another file system than the logs. Empty: beside the metadata log.");
 
     static final List<Key<?>> KEYS =
-            STORE.with(SECRET, INTERVAL, RETENTION, TIMEOUT, PARTITION_WAIT, VERIFY_INTERVAL, VERIFY_RATE, SPOOL_DIR);
+            STORE.with(SECRET, PREVIOUS, INTERVAL, RETENTION, TIMEOUT, PARTITION_WAIT, VERIFY_INTERVAL, VERIFY_RATE, SPOOL_DIR);
 
     private BackupKeys() {}
 
@@ -85,6 +91,7 @@ public final class BackupKeys {
             settings.problem("backup.to needs a backup.secret of " + StoreKeys.MIN_SECRET_LENGTH
                     + " characters or more, such as the output of: openssl rand -hex 24");
         }
+        Secrets secrets = new Secrets(Optional.of(secret), StoreKeys.lines(settings.get(PREVIOUS)));
         long intervalMs = settings.get(INTERVAL);
         long retentionMs = settings.get(RETENTION);
         long timeoutMs = settings.get(TIMEOUT);
@@ -97,7 +104,7 @@ public final class BackupKeys {
         return STORE.address(settings, storage)
                 .map(address -> new BackupRules(
                         address,
-                        secret,
+                        secrets,
                         intervalMs,
                         retentionMs,
                         timeoutMs,

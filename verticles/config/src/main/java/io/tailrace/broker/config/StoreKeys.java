@@ -136,4 +136,9 @@ final class StoreKeys {
         return () ->
                 file.isPresent() ? S3Login.fromFile(Path.of(file.get())) : S3Login.fromEnvironment(System.getenv());
     }
+
+    /** Splits a list of secrets. Only line breaks separate them, because a secret may contain commas and spaces. */
+    static List<String> lines(Optional<String> secrets) {
+        return secrets.orElse("").lines().map(String::strip).filter(it -> !it.isEmpty()).toList();
+    }
 }

@@ -63,7 +63,12 @@ public final class DirectoryStore implements ObjectStore {
 
     @Override
     public Upload create(String name) throws IOException {
-        return new FileUpload(root.resolve(name));
+        return new FileUpload(root.resolve(name), root.resolve(name + ".tmp"));
+    }
+
+    @Override
+    public Upload replace(String name, String scratch) throws IOException {
+        return new FileUpload(root.resolve(name), root.resolve(scratch));
     }
 
     @Override
@@ -186,9 +191,8 @@ public final class DirectoryStore implements ObjectStore {
         private final FileChannel file;
         private boolean finished;
 
-        FileUpload(Path target) throws IOException {
+        FileUpload(Path target, Path aside) throws IOException {
             this.target = target;
-            Path aside = target.resolveSibling(target.getFileName() + ".tmp");
             this.temporary = aside;
             this.file = call(() -> {
                 createDurably(requireNonNull(aside.getParent()));

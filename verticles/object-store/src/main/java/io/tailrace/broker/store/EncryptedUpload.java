@@ -21,8 +21,13 @@ public final class EncryptedUpload implements ObjectStore.Upload {
     private long nextFrame;
 
     public EncryptedUpload(ObjectStore store, StoreKey key, String name) throws IOException {
+        this(store.create(name), key, name);
+    }
+
+    /** Writes to an upload that has been begun for this name. */
+    public EncryptedUpload(ObjectStore.Upload upload, StoreKey key, String name) {
         this.cipher = new ObjectCipher(key, name);
-        this.upload = store.create(name);
+        this.upload = upload;
     }
 
     /** The number of bytes written so far, before encryption. */

@@ -5,7 +5,8 @@ import java.io.IOException;
 import java.util.function.Consumer;
 
 /**
- * Objects that never change: a name is written again only with the same bytes, to replace a lost or damaged object.
+ * Objects that never change: a name is written again only with the same content, to replace a lost or damaged object, or
+ * to encrypt it with another key.
  * A name is {@code folder/.../leaf}, of letters, digits and {@code - _ .}.
  *
  * <p>All methods block, and fail when the store is silent for longer than its timeout. A request that failed may still take effect later.
@@ -28,6 +29,16 @@ public interface ObjectStore extends AutoCloseable {
     }
 
     Upload create(String name) throws IOException;
+
+    /**
+     * Like {@link #create}, but safe while others write or clean up the same name. The object stays as it is until the
+     * upload is finished.
+     *
+     * @param scratch a name that nobody else uses, under which a crash may leave the unfinished upload
+     */
+    default Upload replace(String name, String scratch) throws IOException {
+        return create(name);
+    }
 
     /**
      * Returns a range of an object; fewer bytes, or none, where the object ends.

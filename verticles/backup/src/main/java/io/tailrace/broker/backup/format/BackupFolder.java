@@ -6,6 +6,7 @@ import io.tailrace.broker.store.DecryptedRange;
 import io.tailrace.broker.store.EncryptedUpload;
 import io.tailrace.broker.store.ObjectStore;
 import io.tailrace.broker.store.ObjectVerifier;
+import io.tailrace.broker.store.Secrets;
 import io.tailrace.broker.store.StoreKey;
 import java.io.EOFException;
 import java.io.IOException;
@@ -61,10 +62,10 @@ public record BackupFolder(ObjectStore store, String name, StoreKey key) {
     }
 
     /** Opens one of the {@link #names}; returns empty if it was written with another secret. */
-    public static Optional<BackupFolder> open(ObjectStore store, String name, String secret) {
+    public static Optional<BackupFolder> open(ObjectStore store, String name, Secrets secrets) {
         Matcher parts = NAME.matcher(name);
         return parts.matches()
-                ? Optional.of(of(store, parts.group(1), secret)).filter(it -> it.name.equals(name))
+                ? secrets.all().stream().map(secret -> of(store, parts.group(1), secret)).filter(it -> it.name.equals(name)).findFirst()
                 : Optional.empty();
     }
 

@@ -2,6 +2,7 @@
 package io.tailrace.broker.backup.format;
 
 import io.tailrace.broker.store.ObjectStore;
+import io.tailrace.broker.store.Secrets;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.io.IOException;
 import java.time.Instant;
@@ -23,9 +24,9 @@ public record RestorePoint(BackupFolder folder, PointName name, Catalog catalog)
      * @throws IOException with a message for the operator
      */
     public static RestorePoint find(
-            ObjectStore store, String secret, Optional<String> backup, long atMs, Consumer<String> warnings)
+            ObjectStore store, Secrets secrets, Optional<String> backup, long atMs, Consumer<String> warnings)
             throws IOException {
-        BackupFolder folder = folder(store, secret, backup);
+        BackupFolder folder = folder(store, secrets, backup);
         List<PointName> points = complete(folder.points());
         if (points.isEmpty()) {
             throw new IOException("the backup " + folder.name() + " has no complete point");
@@ -92,7 +93,7 @@ public record RestorePoint(BackupFolder folder, PointName name, Catalog catalog)
      * Opens the named folder, or the only one. It never chooses between several: the newest may belong to an empty cluster that started
      * after the disks were lost.
      */
-    public static BackupFolder folder(ObjectStore store, String secret, Optional<String> backup) throws IOException {
+    public static BackupFolder folder(ObjectStore store, Secrets secrets, Optional<String> backup) throws IOException {
         List<String> names = BackupFolder.names(store);
         if (names.isEmpty()) {
             throw new IOException("there is no backup in " + store);
@@ -102,7 +103,7 @@ public record RestorePoint(BackupFolder folder, PointName name, Catalog catalog)
                     + ". Choose one with --backup; tailrace restore --list describes them");
         }
         String name = backup.orElse(names.getFirst());
-        return BackupFolder.open(store, name, secret)
+        return BackupFolder.open(store, name, secrets)
                 .orElseThrow(() -> new IOException("the backup " + name + " was written with another backup.secret"));
     }
 
