@@ -144,6 +144,11 @@ final class LogDirectory {
         return freeBytes(nowMs) / 4 < minFreeBytes;
     }
 
+    /** Returns the free space below which the directory {@link #isLow}. */
+    long lowBytes() {
+        return 4 * Math.min(minFreeBytes, Long.MAX_VALUE / 4);
+    }
+
     private long freeBytes(long nowMs) {
         if (nowMs >= nextSpaceCheckMs || nextSpaceCheckMs - nowMs > SPACE_CHECK_MS) {
             freeBytes = disk.usableBytes(path);

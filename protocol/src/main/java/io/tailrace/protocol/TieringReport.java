@@ -29,6 +29,7 @@ public final class TieringReport {
 
     private static final String PLACE = "place";
     private static final String PROBLEM = "problem.";
+    private static final String NOTE = "note.";
     private static final String TOPIC = "topic.";
 
     /**
@@ -54,6 +55,7 @@ public final class TieringReport {
     private final SortedMap<String, Totals> topics = new TreeMap<>();
     private final SortedMap<Integer, String> places = new TreeMap<>();
     private final List<String> problems = new ArrayList<>();
+    private final List<String> notes = new ArrayList<>();
 
     public static DescribeConfigsRequestData request() {
         return new DescribeConfigsRequestData()
@@ -63,10 +65,12 @@ public final class TieringReport {
     }
 
     /** Encodes one node's state as configuration entries. The figures cover the partitions that the node leads. */
-    public static Map<String, String> rows(String place, Map<String, Totals> topics, List<String> problems) {
+    public static Map<String, String> rows(
+            String place, Map<String, Totals> topics, List<String> problems, List<String> notes) {
         Map<String, String> rows = new LinkedHashMap<>();
         rows.put(PLACE, place);
         problems.forEach(problem -> rows.put(PROBLEM + rows.size(), problem));
+        notes.forEach(note -> rows.put(NOTE + rows.size(), note));
         topics.forEach((topic, it) ->
                 rows.put(TOPIC + topic, it.remoteBytes + " " + it.lagBytes + " " + it.lagMs + " " + it.missingObjects));
         return rows;
@@ -86,6 +90,8 @@ public final class TieringReport {
                 places.put(node, row.value());
             } else if (row.name().startsWith(PROBLEM)) {
                 problems.add("node " + node + ": " + row.value());
+            } else if (row.name().startsWith(NOTE)) {
+                notes.add("node " + node + ": " + row.value());
             } else if (row.name().startsWith(TOPIC)) {
                 long[] numbers = Stream.of(row.value().split(" "))
                         .mapToLong(Long::parseLong)
@@ -111,6 +117,11 @@ public final class TieringReport {
 
     public Totals totals() {
         return topics.values().stream().reduce(Totals.NONE, Totals::plus);
+    }
+
+    /** Returns the progress of long-running work. */
+    public List<String> notes() {
+        return notes;
     }
 
     public List<String> problems() {

@@ -11,6 +11,7 @@ import io.tailrace.broker.metrics.NodeMetrics;
 import io.tailrace.broker.metrics.RemoteStorageMeters;
 import io.tailrace.broker.store.Deadlines;
 import io.tailrace.broker.tiered.BackupCopy;
+import io.tailrace.broker.tiered.Progress;
 import io.tailrace.broker.tiered.RemoteReader;
 import io.tailrace.broker.tiered.TieringDependencies;
 import io.tailrace.broker.tiered.TieringSettings;
@@ -26,6 +27,7 @@ import io.tailrace.protocol.TieringReport;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -121,7 +123,10 @@ final class TieringDeployment implements CommandConfigsApi.Resource {
                     .otherwise(cause -> CommandConfigsApi.described(request, refused(cause), List.of()));
         }
         String place = rules.map(it -> it.address().toString()).orElse("");
-        Map<String, String> rows = TieringReport.rows(place, status.topics(), problems(true));
+        Progress progress = tiering.map(TieringVerticle::progress).orElse(Progress.NONE);
+        List<String> problems = new ArrayList<>(problems(true));
+        problems.addAll(progress.problems());
+        Map<String, String> rows = TieringReport.rows(place, status.topics(), problems, progress.notes());
         return Future.succeededFuture(CommandConfigsApi.described(request, Outcome.ok(), rows.entrySet()));
     }
 

@@ -28,7 +28,8 @@ final class TieringVerbs {
                 new Verb("tiering", "", about, TieringVerbs::status),
                 new Verb("tiering status", "", about, TieringVerbs::status),
                 StoreVerbs.list(),
-                StoreVerbs.attach());
+                StoreVerbs.attach(),
+                RecallVerb.verb());
     }
 
     private static int status(TypedCommand call) {
@@ -52,10 +53,12 @@ final class TieringVerbs {
             shown.put("place", place);
             shown.put("topics", new Json.Raw(table.json().strip()));
             shown.put("problems", report.problems());
+            shown.put("notes", report.notes());
             call.out().println(Json.text(shown));
         } else {
             call.out().println("Remote store: " + place);
             call.out().print(table.isEmpty() ? "No tiered topic has records yet\n" : table.text());
+            report.notes().forEach(note -> call.out().println("Note: " + note));
             report.problems().forEach(problem -> call.out().println("Problem: " + problem));
         }
         return report.problems().isEmpty() ? 0 : 1;

@@ -23,10 +23,11 @@ public final class Addresses {
     private static final String REPLICAS = "replicas.";
     private static final String STREAMS = "streams.";
     private static final String TIERING = "tiering.";
+    private static final String STORE = "store.";
 
     /** The prefixes of all clustered addresses. The node id follows the prefix. */
-    private static final List<String> CLUSTERED =
-            List.of(CONTROLLER, GATEWAY, PRESENCE, SIGNALS, AUDIENCE, SCHEMAS, BACKUP, REPLICAS, STREAMS, TIERING);
+    private static final List<String> CLUSTERED = List.of(
+            CONTROLLER, GATEWAY, PRESENCE, SIGNALS, AUDIENCE, SCHEMAS, BACKUP, REPLICAS, STREAMS, TIERING, STORE);
 
     private Addresses() {}
 
@@ -124,6 +125,11 @@ public final class Addresses {
      */
     public static String tiering(int node) {
         return TIERING + node;
+    }
+
+    /** Returns the address at which a node agrees to a new secret of the remote store, or to the end of a recall. */
+    public static String store(int node) {
+        return STORE + node;
     }
 
     /** Returns the cluster-wide address for controller requests, which the node serves while it is the controller. */

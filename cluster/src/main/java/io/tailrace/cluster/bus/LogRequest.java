@@ -32,6 +32,7 @@ public sealed interface LogRequest<R>
                 DescribeProducers,
                 DescribeSegments,
                 ReadForUpload,
+                RecallRecords,
                 FindCleanable,
                 SwapInCleaned,
                 FoundCorrupt,

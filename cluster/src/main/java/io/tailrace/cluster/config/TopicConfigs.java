@@ -17,6 +17,7 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.cluster.metadata.LeaderRacks;
+import io.tailrace.cluster.metadata.Recall;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.log.LogConfig;
 import io.tailrace.log.TopicSettings;
@@ -169,6 +170,12 @@ public final class TopicConfigs {
                         false,
                         null,
                         "Must be true to disable remote.storage.enable, which deletes the records in the remote store.")
+                .defineInternal(
+                        Recall.KEY,
+                        STRING,
+                        "false",
+                        ConfigDef.CaseInsensitiveValidString.in("true", "false", Recall.DONE),
+                        "Whether a tiered topic returns to the nodes with all its records. Its tiering then ends.")
                 .define(
                         REMOTE_COPY_LAG_MS_CONFIG,
                         LONG,

@@ -7,9 +7,11 @@ import static org.apache.kafka.common.config.TopicConfig.REMOTE_LOG_STORAGE_ENAB
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ConfigTarget;
+import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.cluster.metadata.Recall;
 import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.StreamTopics;
 import java.util.List;
@@ -35,6 +37,10 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
         Outcome streams = checkStreams(target, overrides, image);
         if (!streams.isOk()) {
             return streams;
+        }
+        Outcome recall = checkRecall(target, overrides, image);
+        if (!recall.isOk()) {
+            return recall;
         }
         Outcome lateSyncs = checkLateSyncs(target, overrides, image);
         return lateSyncs.isOk() ? checkRemoteStorage(target, overrides, image) : lateSyncs;
@@ -84,9 +90,27 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
         return nodes.isOk() ? nodes : refused(LateSyncs.KEY, nodes.message());
     }
 
+    private Outcome checkRecall(ConfigTarget topic, Map<String, String> overrides, ClusterImage image) {
+        if (!Recall.isOn(overrides) || Recall.isOn(image.configs(topic))) {
+            return Outcome.ok();
+        }
+        if (!RemoteImage.isEnabled(overrides) && image.topic(topic.name()).isPresent()) {
+            return refused(Recall.KEY, "The topic " + topic.name() + " is not tiered.");
+        }
+        // Attached logs and recalls came with the same release.
+        Outcome nodes = features.checkNodes(
+                new ControllerRequest.FeatureUpdate(
+                        RemoteImage.FEATURE, RemoteImage.ATTACHED_LOGS, ControllerRequest.Downgrade.NOT_ALLOWED),
+                image);
+        return nodes.isOk() || !RemoteImage.isEnabled(overrides) ? Outcome.ok() : refused(Recall.KEY, nodes.message());
+    }
+
     private Outcome checkRemoteStorage(ConfigTarget topic, Map<String, String> overrides, ClusterImage image) {
         boolean isEnabled = RemoteImage.isEnabled(overrides);
         if (isEnabled == RemoteImage.isEnabled(image.configs(topic))) {
+            return Outcome.ok();
+        }
+        if (!isEnabled && Recall.completes(image.configs(topic), overrides)) {
             return Outcome.ok();
         }
         if (!isEnabled) {
@@ -97,7 +121,8 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
                     : Outcome.refused(
                             Errors.INVALID_CONFIG,
                             "Disabling remote.storage.enable deletes the topic's records in the remote store. Confirm with"
-                                    + " remote.log.delete.on.disable=true, or keep them with remote.log.copy.disable=true.");
+                                    + " remote.log.delete.on.disable=true, or keep them with remote.log.copy.disable=true."
+                                    + " To bring them back to the nodes, run: tailrace tiering recall " + topic.name());
         }
         if (isInternal(topic)) {
             return refused(

@@ -20,6 +20,7 @@ class AddressesTest {
                         Addresses.backup(12),
                         Addresses.streams(12),
                         Addresses.tiering(12),
+                        Addresses.store(12),
                         Addresses.replicas(12)))
                 .containsExactlyInAnyOrderElementsOf(Addresses.clustered(12))
                 .allSatisfy(address -> assertThat(Addresses.nodeOf(address)).hasValue(12));

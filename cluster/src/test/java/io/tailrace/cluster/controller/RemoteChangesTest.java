@@ -7,6 +7,7 @@ import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.cluster.metadata.Recall;
 import io.tailrace.cluster.metadata.RemoteChange;
 import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.RemoteLog;
@@ -83,6 +84,32 @@ class RemoteChangesTest {
 
         assertThat(begin().generation()).isEqualTo(harness.published().version());
         assertThat(change(0, add(first, 0, 10))).isEqualTo(Errors.INVALID_UPDATE_VERSION);
+    }
+
+    @Test
+    void aRecallNeedsUpgradedNodesAndEndsTieringOnlyWhileItIsOn() {
+        assertThat(configure("t", Recall.KEY, "true").message()).contains("not tiered");
+        begin();
+        assertThat(configure("t", Recall.KEY, "true").message()).contains("Upgrade it first");
+        report(2, RemoteImage.ATTACHED_LOGS);
+        report(3, RemoteImage.ATTACHED_LOGS);
+        assertThat(completeRecall().isOk()).isFalse();
+
+        assertThat(configure("t", Recall.KEY, "true").isOk()).isTrue();
+        assertThat(configure("t", ENABLE, "false").isOk()).isFalse();
+        assertThat(completeRecall().isOk()).isTrue();
+        assertThat(harness.published().remote().logs()).isEmpty();
+    }
+
+    private Outcome completeRecall() {
+        var set = ControllerRequest.ConfigOperation.SET;
+        var alteration = new ControllerRequest.ConfigAlteration(
+                ConfigTarget.topic("t"),
+                List.of(
+                        new ControllerRequest.ConfigChange(set, ENABLE, Optional.of("false")),
+                        new ControllerRequest.ConfigChange(set, Recall.KEY, Optional.of(Recall.DONE))));
+        ControllerReply reply = harness.ask(new ControllerRequest.AlterConfigs(List.of(alteration), false, false));
+        return ((ControllerReply.ConfigsAltered) reply).targets().getFirst().outcome();
     }
 
     @Test

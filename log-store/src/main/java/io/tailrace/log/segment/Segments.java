@@ -12,7 +12,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -284,7 +286,13 @@ public final class Segments {
                 break;
             }
         }
-        return AbortedTransactions.byFirstOffset(found);
+        // A prepended segment repeats the transactions whose markers come later. Consumers expect each one once.
+        List<AbortedTransaction> sorted = AbortedTransactions.byFirstOffset(found);
+        if (sorted.size() > 1) {
+            Set<Long> markers = new HashSet<>();
+            sorted.removeIf(it -> !markers.add(it.lastOffset()));
+        }
+        return sorted;
     }
 
     /** Returns the end offset that a truncation to {@code offset} would leave. */
@@ -333,6 +341,31 @@ public final class Segments {
         segments.get(count).createFile();
         segments.subList(0, count).forEach(this::retire);
         segments.subList(0, count).clear();
+    }
+
+    /**
+     * Adds a sealed segment that ends where the first one begins, builds its indexes, and makes them durable.
+     *
+     * @param install gives the synced file of its batches its name
+     */
+    public void prepend(long baseOffset, int indexIntervalBytes, Runnable install) {
+        first().createFile(); // recovery takes the last file for the active segment
+        resources.disk().syncDirectory(directory);
+        install.run();
+        Segment added =
+                Segment.existing(resources, SegmentListing.ofOne(resources.disk(), directory, baseOffset), baseOffset);
+        try {
+            added.trust(first().baseOffset(), indexIntervalBytes);
+            added.flushIndexes();
+            added.offsets().file().handle().use().sync();
+            added.times().file().handle().use().sync();
+            resources.disk().syncDirectory(directory);
+        } catch (StorageException failed) {
+            added.close();
+            throw failed;
+        }
+        segments.addFirst(added);
+        sealedBytes = UNKNOWN;
     }
 
     /**

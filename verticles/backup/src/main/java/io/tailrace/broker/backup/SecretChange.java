@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Moves the backup to the folder of a new secret. The backup stays in its folder until all running nodes have that
+ * Moves the backup to the folder of a new secret. The backup stays in its folder until all nodes have that
  * secret, so points continue during a rolling restart. Earlier folders are left as they are. The methods block, and one
  * thread calls them; any thread may call {@link #notes}.
  */
@@ -48,9 +48,7 @@ final class SecretChange {
         // A node declines an upload to a folder whose secret it lacks. Earlier releases do that too.
         Map<Integer, BackupCall> calls = new TreeMap<>();
         for (BrokerImage node : image.brokers().values()) {
-            if (!node.fenced()) {
-                calls.put(node.id(), new BackupCall.UploadRanges(next.name(), 0, 0, List.of()));
-            }
+            calls.put(node.id(), new BackupCall.UploadRanges(next.name(), 0, 0, List.of()));
         }
         if (nodes.ask(calls, rules.timeoutMs()).values().stream().anyMatch(BackupCall.Declined.class::isInstance)) {
             return used;
@@ -80,7 +78,7 @@ final class SecretChange {
 
     private List<String> describe(String id, ClusterImage image) throws IOException {
         if (!folders.own(image).name().equals(folders.withId(id).name())) {
-            return List.of("the backup keeps its previous secret until all nodes have the new backup.secret");
+            return List.of("the backup keeps its previous secret until all nodes run with the new backup.secret");
         }
         List<String> lines = new ArrayList<>();
         for (BackupFolder folder : folders.withPreviousSecrets()) {

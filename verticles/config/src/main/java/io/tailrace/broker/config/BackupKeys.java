@@ -64,8 +64,8 @@ public final class BackupKeys {
             "a directory",
             "Holds one object of up to 128 MiB on its way to a bucket; best on another file system than the logs. Empty: beside the metadata log.");
 
-    static final List<Key<?>> KEYS =
-            STORE.with(SECRET, PREVIOUS, INTERVAL, RETENTION, TIMEOUT, PARTITION_WAIT, VERIFY_INTERVAL, VERIFY_RATE, SPOOL_DIR);
+    static final List<Key<?>> KEYS = STORE.with(
+            SECRET, PREVIOUS, INTERVAL, RETENTION, TIMEOUT, PARTITION_WAIT, VERIFY_INTERVAL, VERIFY_RATE, SPOOL_DIR);
 
     private BackupKeys() {}
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
+import io.tailrace.broker.store.Secrets;
 import io.tailrace.broker.tiered.TieringSettings;
 import io.tailrace.broker.tiered.TieringVerticle;
 import java.util.List;
@@ -15,7 +16,17 @@ public final class RemoteStorageKeys {
     static final Key<Optional<String>> SECRET = Key.password(
             "remote.storage.secret",
             "text of " + StoreKeys.MIN_SECRET_LENGTH + " characters or more",
-            "Encrypts the remote store; the same on all nodes. It cannot be set, changed or removed once a topic is tiered.");
+            "Encrypts the remote store; the same on all nodes. To add or change it later, also set remote.storage.previous.secrets.");
+    static final Key<Optional<String>> PREVIOUS = Key.password(
+            "remote.storage.previous.secrets",
+            "secrets or none, one on each line",
+            "The secrets that remote.storage.secret replaces; none for an unencrypted store. Once all nodes have them, the objects are rewritten.");
+    static final Key<Long> REWRITE_RATE = Key.number(
+            "remote.storage.rewrite.bytes.per.second",
+            16 << 20,
+            1_024,
+            "bytes",
+            "The average rate at which the controller rewrites the objects of the remote store with a new secret.");
     static final Key<Long> CACHE = Key.number(
             "remote.storage.cache.bytes",
             256 << 20,
@@ -41,7 +52,7 @@ public final class RemoteStorageKeys {
             "bytes",
             "The maximum rate at which the node uploads segments.");
 
-    static final List<Key<?>> KEYS = STORE.with(SECRET, CACHE, TIMEOUT, SWEEP, RATE);
+    static final List<Key<?>> KEYS = STORE.with(SECRET, PREVIOUS, REWRITE_RATE, CACHE, TIMEOUT, SWEEP, RATE);
 
     private RemoteStorageKeys() {}
 
@@ -52,14 +63,15 @@ public final class RemoteStorageKeys {
         return STORE.address(settings, storage)
                 .map(address -> new TieringSettings(
                         address,
-                        settings.get(SECRET),
+                        new Secrets(settings.get(SECRET), StoreKeys.lines(settings.get(PREVIOUS))),
                         settings.get(TIMEOUT),
                         config.metadata().dir(),
                         storage.dirs().getFirst(),
                         settings.get(CACHE),
                         storage.minFreeBytes(),
                         storage.retentionCheckMs(),
-                        settings.get(SWEEP)));
+                        settings.get(SWEEP),
+                        settings.get(REWRITE_RATE)));
     }
 
     /** Validates the keys of tiered storage, and reports each problem to {@code settings}. */
@@ -68,6 +80,11 @@ public final class RemoteStorageKeys {
             return;
         }
         KEYS.forEach(settings::get);
+        if (settings.get(SECRET).isEmpty()
+                && !StoreKeys.lines(settings.get(PREVIOUS)).isEmpty()) {
+            settings.problem(
+                    PREVIOUS.name() + " needs a " + SECRET.name() + ", because a store cannot be decrypted again");
+        }
         if (settings.get(SECRET)
                 .filter(secret -> secret.length() < StoreKeys.MIN_SECRET_LENGTH)
                 .isPresent()) {

@@ -139,6 +139,10 @@ final class StoreKeys {
 
     /** Splits a list of secrets. Only line breaks separate them, because a secret may contain commas and spaces. */
     static List<String> lines(Optional<String> secrets) {
-        return secrets.orElse("").lines().map(String::strip).filter(it -> !it.isEmpty()).toList();
+        return secrets.orElse("")
+                .lines()
+                .map(String::strip)
+                .filter(it -> !it.isEmpty())
+                .toList();
     }
 }

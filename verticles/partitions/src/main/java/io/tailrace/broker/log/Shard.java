@@ -25,6 +25,7 @@ import io.tailrace.cluster.bus.MoveLogs;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadForUpload;
+import io.tailrace.cluster.bus.RecallRecords;
 import io.tailrace.cluster.bus.ReleaseRead;
 import io.tailrace.cluster.bus.SwapInCleaned;
 import io.tailrace.cluster.config.TopicConfigs;
@@ -82,6 +83,7 @@ final class Shard implements ReadPipeline.Host {
     private final HostedPartitions partitions;
     private final Followers followers;
     private final IsrProposals proposals;
+    private final RecalledLogs recalled = new RecalledLogs();
     private final Lookups lookups;
     private final OffsetLookups offsets;
     private final Housekeeping housekeeping;
@@ -328,6 +330,7 @@ final class Shard implements ReadPipeline.Host {
             case DescribePartitions describe -> replies.reply(call, lookups.describePartitions());
             case DescribeSegments describe -> replies.reply(call, TieredLogs.describe(describe, partitions, nowMs));
             case ReadForUpload read -> replies.reply(call, TieredLogs.read(read, partitions, nowMs));
+            case RecallRecords recall -> replies.reply(call, recalled.handle(recall, partitions, nowMs));
             case FindCleanable find -> replies.reply(call, cleanables.find(find, nowMs));
             case FoundCorrupt found -> {
                 partitions.foundCorrupt(found.partition(), nowMs);

@@ -4,6 +4,7 @@ package io.tailrace.broker.log;
 import io.tailrace.cluster.bus.DescribeSegments;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.ReadForUpload;
+import io.tailrace.cluster.metadata.Recall;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.log.LogRead;
 import io.tailrace.log.MissingSegments;
@@ -168,6 +169,17 @@ final class TieredLogs {
 
     private LocalDeletion rule(HostedPartition partition, RemoteLog remote, long holeEnd, long nowMs) {
         PartitionLog log = partition.log();
+        if (Recall.isOn(partition.topic().configs())) {
+            // Even a low disk deletes nothing, because this replica may have said that it has all records.
+            return new LocalDeletion(
+                    remote,
+                    partition.leader().highWatermark(),
+                    0,
+                    holeEnd,
+                    partition.leader().isLeading(),
+                    0,
+                    false);
+        }
         long neededFrom = partition.leader().isLeading()
                 ? store.orElseThrow().neededFrom(partition.key(), remote)
                 : Long.MAX_VALUE;

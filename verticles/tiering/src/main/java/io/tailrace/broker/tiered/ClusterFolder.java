@@ -5,6 +5,7 @@ import io.tailrace.broker.store.DamagedObjectException;
 import io.tailrace.broker.store.DecryptedRange;
 import io.tailrace.broker.store.EncryptedUpload;
 import io.tailrace.broker.store.ObjectStore;
+import io.tailrace.broker.store.Secrets;
 import io.tailrace.broker.store.StoreKey;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.RemoteSpan;
@@ -15,7 +16,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,22 +36,25 @@ final class ClusterFolder {
     static final String PREFIX = "tiered-";
 
     private static final String FOREIGN = "/";
-    private static final String MARKER = "store";
-    private static final int MAX_MARKER_BYTES = 1_024;
+    private static final String MARKER = FolderKeys.MARKER;
     private static final int MAX_INDEX_BYTES = 4 << 20;
     private static final int BYTES_PER_REQUEST = 4 << 20;
 
     private final ObjectStore store;
     private final String root;
-    private final Optional<String> secret;
+    private final Secrets secrets;
 
-    /** The key of each cluster's folder, by its name. */
-    private final Map<String, StoreKey> keys = new ConcurrentHashMap<>();
+    /** The keys of each cluster's folder, by its name. */
+    private final Map<String, FolderKeys> keys = new ConcurrentHashMap<>();
 
-    ClusterFolder(ObjectStore store, Uuid storeId, Optional<String> secret) {
+    ClusterFolder(ObjectStore store, Uuid storeId, Secrets secrets) {
         this.store = store;
         this.root = PREFIX + storeId;
-        this.secret = secret;
+        this.secrets = secrets;
+    }
+
+    ClusterFolder(ObjectStore store, Uuid storeId, Optional<String> secret) {
+        this(store, storeId, Secrets.of(secret));
     }
 
     /** Returns the name for something in the folder of another cluster. */
@@ -59,9 +62,23 @@ final class ClusterFolder {
         return FOREIGN + PREFIX + storeId + "/" + name;
     }
 
-    private StoreKey key(String name) {
+    FolderKeys keys() {
+        return keys("");
+    }
+
+    /** Returns the keys of the folder that has this name. */
+    FolderKeys keys(String name) {
         String owner = name.startsWith(FOREIGN) ? name.substring(1, name.indexOf('/', 1)) : root;
-        return keys.computeIfAbsent(owner, salt -> StoreKey.of(secret.orElseThrow(), salt));
+        return keys.computeIfAbsent(owner, folder -> new FolderKeys(store, folder, secrets));
+    }
+
+    /** {@link #check} covers only the own folder. Without this, a missing secret of another one would pass for damage. */
+    private FolderKeys checkedKeys(String name) throws IOException {
+        FolderKeys found = keys(name);
+        if (name.startsWith(FOREIGN)) {
+            found.checkAgainIfDue();
+        }
+        return found;
     }
 
     private String path(String name) {
@@ -71,13 +88,9 @@ final class ClusterFolder {
         return name.isEmpty() ? root : root + "/" + name;
     }
 
-    private String marker() {
-        return "version 1, key " + (secret.isPresent() ? key(MARKER).fingerprint() : "none");
-    }
-
     /** Creates the folder by writing a marker object, and verifies that the marker can be read back. */
     void create() throws IOException {
-        byte[] content = (marker() + "\n").getBytes(StandardCharsets.UTF_8);
+        byte[] content = (FolderKeys.Marker.of(keys().current()).text() + "\n").getBytes(StandardCharsets.UTF_8);
         try (ObjectStore.Upload upload = store.create(path(MARKER))) {
             upload.write(content, content.length);
             upload.finish();
@@ -99,24 +112,21 @@ final class ClusterFolder {
     }
 
     /**
-     * Verifies, by reading the folder's marker object, that this node is configured with the store and the secret with
-     * which the folder was created.
+     * Verifies, by reading the folder's marker object, that this node is configured with the store and with the secrets
+     * that the folder's objects need.
      */
-    void check() throws IOException {
-        String found;
+    FolderKeys.Marker check() throws IOException {
+        FolderKeys.Marker found;
         try {
-            found = new String(store.read(path(MARKER), 0, MAX_MARKER_BYTES), StandardCharsets.UTF_8).strip();
+            found = keys().check();
         } catch (NoSuchFileException missing) {
             throw new IOException(
                     store + " has no " + path(MARKER) + ". remote.storage.to must be the same place on all nodes, and"
                             + " a directory must be mounted",
                     missing);
         }
-        if (!found.equals(marker())) {
-            throw new IOException("remote.storage.secret is not the one with which the cluster began: " + path(MARKER)
-                    + " should be \"" + marker() + "\" for this node, unless it is damaged");
-        }
         store.requireFolder(root);
+        return found;
     }
 
     boolean exists(String name) throws IOException {
@@ -141,7 +151,16 @@ final class ClusterFolder {
     }
 
     ObjectStore.Upload upload(String name) throws IOException {
-        return secret.isPresent() ? new EncryptedUpload(store, key(name), path(name)) : store.create(path(name));
+        return checkedKeys(name).upload(path(name));
+    }
+
+    /** Begins to write an object of the own folder again, with the same content and the folder's current key. */
+    ObjectStore.Upload replace(String name) throws IOException {
+        return keys().replace(path(name));
+    }
+
+    String keyOf(String name) throws IOException {
+        return keys().keyOf(path(name));
     }
 
     /** Downloads an uploaded object, and throws if it is damaged. */
@@ -165,8 +184,9 @@ final class ClusterFolder {
         int end = blocks.getLast().endPosition();
         int start = blocks.getFirst().position();
         byte[] part = new byte[Math.min(ObjectWriter.BLOCK_BYTES, end - start)];
-        try (InputStream in = secret.isPresent()
-                ? new DecryptedRange(store, key(name), path(name), start, end - start)
+        Optional<StoreKey> key = checkedKeys(name).onlyKey();
+        try (InputStream in = key.isPresent()
+                ? new DecryptedRange(store, key.get(), path(name), start, end - start)
                 : new PlainRange(name, start, end)) {
             for (ObjectIndex.Block block : blocks) {
                 CRC32C crc = new CRC32C();
@@ -187,7 +207,7 @@ final class ClusterFolder {
         }
     }
 
-    /** A range of an unencrypted object. The stream ends with the range or with the object. */
+    /** A range of an object, read in pieces. The stream ends with the range or with the object. */
     private final class PlainRange extends InputStream {
         private final String name;
         private final int end;
@@ -225,18 +245,7 @@ final class ClusterFolder {
      * Reads a range of an object. The result is shorter than {@code length} if the object ends before the range does.
      */
     byte[] read(String name, int position, int length) throws IOException {
-        if (secret.isPresent()) {
-            try (InputStream in = new DecryptedRange(store, key(name), path(name), position, length)) {
-                byte[] bytes = new byte[length];
-                int count = in.readNBytes(bytes, 0, length);
-                return count == length ? bytes : Arrays.copyOf(bytes, count);
-            }
-        }
-        try {
-            return store.read(path(name), position, length);
-        } catch (NoSuchFileException missing) {
-            throw new DamagedObjectException("the object " + path(name) + " is missing", missing);
-        }
+        return checkedKeys(name).read(path(name), position, length);
     }
 
     /** Reads the index of the last object in the span. */

@@ -24,7 +24,7 @@ import org.apache.kafka.common.Uuid;
  * and the one with the highest metadata version counts. The methods do blocking I/O.
  */
 record Descriptions(ClusterFolder folder) {
-    private static final String FOLDER = "topics";
+    static final String FOLDER = "topics";
     private static final Pattern NAME =
             Pattern.compile("([\\w-]{22})\\.(\\d{1,18})\\.(\\d{1,18})\\.\\p{XDigit}{16}\\.(\\d{1,8})(\\.tmp)?");
     private static final int MAX_ATTEMPTS = 3;
@@ -87,8 +87,19 @@ record Descriptions(ClusterFolder folder) {
     }
 
     private StoredTopic read(Entry entry) throws IOException {
+        return decode(entry, folder.read(FOLDER + "/" + entry.name, 0, entry.bytes));
+    }
+
+    /** Returns the bytes of a description, and throws if it is damaged. */
+    byte[] readChecked(Entry entry) throws IOException {
+        byte[] bytes = folder.read(FOLDER + "/" + entry.name, 0, entry.bytes);
+        decode(entry, bytes);
+        return bytes;
+    }
+
+    private static StoredTopic decode(Entry entry, byte[] bytes) throws IOException {
         try {
-            return StoredTopicCodec.decode(folder.read(FOLDER + "/" + entry.name, 0, entry.bytes));
+            return StoredTopicCodec.decode(bytes);
         } catch (MetadataFormatException malformed) {
             throw new DamagedObjectException(
                     "the description " + FOLDER + "/" + entry.name + " cannot be read: " + malformed.getMessage(),

@@ -2,13 +2,13 @@
 package io.tailrace.broker.tiered;
 
 import io.tailrace.broker.store.ObjectStore;
+import io.tailrace.broker.store.Secrets;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
 import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -27,7 +27,7 @@ final class StoreThreads {
     }
 
     private final ObjectStore store;
-    private final Optional<String> secret;
+    private final Secrets secret;
     private final WorkerExecutor executor;
     private final Set<Future<?>> running = new LinkedHashSet<>();
     /** The folder of the previous call, which is kept so that its encryption key is not derived again. */
@@ -37,7 +37,7 @@ final class StoreThreads {
     private boolean isClosed;
 
     /** @param store the connection to the remote store, which {@link #close} closes */
-    StoreThreads(Vertx vertx, String name, int threads, ObjectStore store, Optional<String> secret) {
+    StoreThreads(Vertx vertx, String name, int threads, ObjectStore store, Secrets secret) {
         this.store = store;
         this.secret = secret;
         // The long execution limit disables the blocked-thread warning; store requests have their own timeouts.

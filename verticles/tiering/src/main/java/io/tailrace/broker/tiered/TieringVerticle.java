@@ -67,6 +67,7 @@ public final class TieringVerticle extends VerticleBase {
     private FolderMaintenance folder;
     private TopicDescriber describer;
     private StoreCommands commands;
+    private StoreChanges changes;
     private volatile boolean isStarted;
     private long tickId;
     private boolean isTicking;
@@ -83,13 +84,14 @@ public final class TieringVerticle extends VerticleBase {
         StoreThreads threads = new StoreThreads(
                 vertx,
                 "tailrace-remote-upload",
-                MAX_UPLOADS + MAX_SURVEYS + MAX_SPLITS + MAX_SWEEPS + 2,
+                MAX_UPLOADS + MAX_SURVEYS + MAX_SPLITS + MAX_SWEEPS + StoreChanges.THREADS + 2,
                 dependencies.stores().get(),
                 settings.secret());
         services = new LedPartition.Services(settings, dependencies, threads, budget);
         folder = new FolderMaintenance(settings, dependencies, threads);
         describer = new TopicDescriber(settings, dependencies, threads);
         commands = new StoreCommands(vertx, settings, dependencies, folder);
+        changes = new StoreChanges(vertx, settings, dependencies, threads);
         tickId = Metronome.setPeriodic(vertx, TICK_MS, this::tick);
         isStarted = true;
         return Future.succeededFuture();
@@ -99,7 +101,13 @@ public final class TieringVerticle extends VerticleBase {
     public Future<?> stop() {
         isStopped = true;
         vertx.cancelTimer(tickId);
+        changes.stop();
         return Future.join(services.threads().close(), commands.close());
+    }
+
+    /** Describes the change of the secret and the recalls. Any thread may call this. */
+    public Progress progress() {
+        return isStarted ? changes.progress() : Progress.NONE;
     }
 
     /** Serves {@code tailrace tiering list} from any thread. The result is empty while the work continues. */
@@ -127,6 +135,7 @@ public final class TieringVerticle extends VerticleBase {
         boolean hasTieredTopics = image.topics().values().stream().anyMatch(RemoteImage::isTiered);
         folder.tick(image, hasTieredTopics);
         describer.tick();
+        changes.tick();
         if (!isTicking && (hasTieredTopics || !led.isEmpty())) {
             isTicking = true;
             Future.all(dependencies.bus().askAll(new DescribePartitions()))

@@ -65,7 +65,10 @@ public record BackupFolder(ObjectStore store, String name, StoreKey key) {
     public static Optional<BackupFolder> open(ObjectStore store, String name, Secrets secrets) {
         Matcher parts = NAME.matcher(name);
         return parts.matches()
-                ? secrets.all().stream().map(secret -> of(store, parts.group(1), secret)).filter(it -> it.name.equals(name)).findFirst()
+                ? secrets.all().stream()
+                        .map(secret -> of(store, parts.group(1), secret))
+                        .filter(it -> it.name.equals(name))
+                        .findFirst()
                 : Optional.empty();
     }
 
