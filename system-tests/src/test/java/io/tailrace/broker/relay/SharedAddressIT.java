@@ -437,7 +437,7 @@ final class SharedAddressIT {
     }
 
     private static void assertLogged(String text) {
-        assertThat(LINES).anyMatch(it -> it.contains(text));
+        eventually(() -> assertThat(LINES).anyMatch(it -> it.contains(text)));
     }
 
     private static double metric(int node, String name) throws Exception {
