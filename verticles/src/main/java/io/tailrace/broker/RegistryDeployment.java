@@ -25,7 +25,8 @@ final class RegistryDeployment {
                 metadata.view(),
                 bus,
                 new ClusterLogs(vertx, nodeId, bus, metadata.view(), calls),
-                new CoordinatorTopics(metadata.view(), metadata.controller(), registry.topics()));
+                new CoordinatorTopics(metadata.view(), metadata.controller(), registry.topics()),
+                metadata::inTouch);
         return new NodeRegistry(deps, registry.isEnabled());
     }
 }

@@ -16,6 +16,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /**
  * What the registry needs of its node.
@@ -23,9 +24,16 @@ import java.util.Optional;
  * @param bus reaches the shards of this node
  * @param logs reaches a leader on any node, and ignores leader epochs
  * @param topics creates {@code _schemas}
+ * @param hasControllerContact returns true while the controller receives this node's heartbeats
  */
 public record RegistryDependencies(
-        Vertx vertx, int nodeId, MetadataView metadata, Bus bus, LogShards logs, CoordinatorTopics topics) {
+        Vertx vertx,
+        int nodeId,
+        MetadataView metadata,
+        Bus bus,
+        LogShards logs,
+        CoordinatorTopics topics,
+        BooleanSupplier hasControllerContact) {
 
     Optional<TopicImage> topic() {
         return metadata.image().topic(RegistryRecord.TOPIC);
