@@ -157,6 +157,7 @@ final class BackupDriver {
 
     private String round(BackupRun current, BackupFolder folder) throws IOException {
         current.incidents().remove(host.settings().time(BackupSettings.CLEARED), nowMs() - rules.retentionMs());
+        current.incidents().limitTo(nowMs());
         verify(current, folder);
         listIfDue(current, folder);
         ClusterCut cut = host.cut(current.acceptsPartial());

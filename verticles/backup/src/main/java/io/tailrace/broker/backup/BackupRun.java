@@ -526,7 +526,7 @@ final class BackupRun {
         for (VerifyPass.Damage damage : found) {
             boolean isNeeded = damage.kind().equals(BackupFolder.DATA)
                     ? needed.contains(damage.object())
-                    : points.onDamagedCatalog(damage.object());
+                    : points.onDamagedCatalog(damage.kind(), damage.object());
             // A missing object is no damage if it is not needed, because the cleanup deletes such objects.
             if ((isNeeded || !damage.isMissing()) && damaged.putIfAbsent(damage.object(), lastTimeMs) == null) {
                 unrepaired += isNeeded ? 1 : 0;

@@ -6,6 +6,7 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.protocol.BackupProtocol;
+import io.tailrace.protocol.time.SteadyClock;
 import java.time.Instant;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /** This node's view of the cluster's backup, built from the controller's reports. Thread-safe. */
@@ -23,12 +25,21 @@ public final class BackupStatus {
 
     private final BackupRules rules;
     private final MetadataView metadata;
+    private final LongSupplier steadyClock;
 
     private volatile BackupState state = BackupState.STARTING;
     private volatile Map<String, String> restoreProblems = Map.of();
     private volatile Supplier<List<String>> secretNotes = List::of;
 
+    /** When this node last heard of a new whole point, on the steady clock. */
+    private volatile long progressMs;
+
     BackupStatus(BackupRules rules, MetadataView metadata) {
+        this(rules, metadata, SteadyClock::nowMs);
+    }
+
+    BackupStatus(BackupRules rules, MetadataView metadata, LongSupplier steadyClock) {
+        this.steadyClock = steadyClock;
         this.rules = rules;
         this.metadata = metadata;
     }
@@ -38,6 +49,9 @@ public final class BackupStatus {
     }
 
     void state(BackupState reported) {
+        if (reported.lastWholeMs() != state.lastWholeMs()) {
+            progressMs = steadyClock.getAsLong();
+        }
         state = reported;
     }
 
@@ -96,7 +110,9 @@ public final class BackupStatus {
 
     private List<String> problems(BackupState known, ClusterImage image, long nowMs) {
         Set<String> problems = new LinkedHashSet<>(known.faults());
-        if (known.lastPointMs() == 0 || (nowMs - known.lastWholeMs() - GRACE_MS) / 2 > rules.intervalMs()) {
+        // After the clock was set back, the newest point has a time in the future.
+        long ageMs = Math.max(nowMs - known.lastWholeMs(), steadyClock.getAsLong() - progressMs);
+        if (known.lastPointMs() == 0 || (ageMs - GRACE_MS) / 2 > rules.intervalMs()) {
             problems.add(known.problem().isEmpty() ? describeMissingReport(image) : known.problem());
         }
         incidents(known, image)

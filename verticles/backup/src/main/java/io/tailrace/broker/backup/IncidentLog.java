@@ -48,4 +48,10 @@ final class IncidentLog {
     void remove(long clearedMs, long expiredMs) {
         incidents.removeIf(it -> it.timeMs() <= clearedMs || (!it.isProblem() && it.timeMs() < expiredMs));
     }
+
+    /** Moves incidents back that seem to lie ahead, as after the clock was set back. No operator could clear them. */
+    void limitTo(long nowMs) {
+        incidents.replaceAll(
+                it -> it.timeMs() > nowMs ? new Incident(it.kind(), it.subject(), it.from(), it.to(), nowMs) : it);
+    }
 }

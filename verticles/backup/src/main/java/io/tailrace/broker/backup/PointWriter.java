@@ -51,8 +51,9 @@ final class PointWriter {
      * Handles a damaged catalog, and returns true if the newest restore point needs it. If it is the current full
      * catalog, the next restore point writes a new one.
      */
-    boolean onDamagedCatalog(ObjectId id) {
-        boolean isBase = id.equals(new ObjectId(baseMs, run));
+    boolean onDamagedCatalog(String kind, ObjectId id) {
+        // A full catalog has the id of its first point, and outlives that point.
+        boolean isBase = kind.equals(BackupFolder.BASES) && id.equals(new ObjectId(baseMs, run));
         if (isBase) {
             bytesUntilBase = 0;
         }

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.backup.format.BackupFolder;
+import io.tailrace.broker.backup.format.PointName;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.MetadataView;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Random;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The status shows real problems only, and shows them after the clock was set back too. */
+final class BackupStatusTest {
+
+    private static final long HOUR_MS = 3_600_000;
+
+    private final Random random = new Random(1);
+    private final ModelLogs logs = new ModelLogs(random);
+    private final FaultyStore store = new FaultyStore(random, name -> {});
+    private long nowMs = 1_800_000_000_000L;
+    private long steadyMs;
+    private final ModelCluster cluster = new ModelCluster(logs, store, random, () -> nowMs, 24 * HOUR_MS);
+
+    @BeforeEach
+    void makePoint() {
+        logs.settle();
+        logs.create("a");
+        logs.appendToAll();
+        assertThat(next()).isEmpty();
+    }
+
+    private String next() {
+        nowMs += ModelCluster.INTERVAL_MS;
+        return cluster.attempt();
+    }
+
+    @Test
+    void anExpiredPointIsNoDamageToTheFullCatalogThatItBegan() throws IOException {
+        cluster.verify(Integer.MAX_VALUE);
+        next();
+        next();
+        cluster.change(Map.of(BackupSettings.VERIFY_REQUESTED, Long.toString(nowMs + 1)));
+        next();
+        PointName newest = cluster.folder().points().getLast();
+        PointName first = cluster.folder().points().stream()
+                .filter(it -> it.id().equals(newest.base()))
+                .findFirst()
+                .orElseThrow();
+        assertThat(first).isNotEqualTo(newest);
+        cluster.verify(1); // lists the points
+
+        cluster.folder().delete(BackupFolder.POINTS, first.leaf());
+        cluster.verify(Integer.MAX_VALUE);
+        next();
+
+        assertThat(cluster.state.incidents()).isEmpty();
+    }
+
+    @Test
+    void dismissesAnIncidentAfterTheClockWasSetBack() {
+        nowMs += HOUR_MS;
+        store.objects.clear();
+        next();
+        next();
+        nowMs -= HOUR_MS;
+        next();
+        assertThat(cluster.state.incidents()).hasSize(1);
+
+        cluster.change(Map.of(BackupSettings.CLEARED, Long.toString(nowMs)));
+        next();
+
+        assertThat(cluster.state.incidents()).isEmpty();
+    }
+
+    @Test
+    void reportsAnOverduePointAfterTheClockWasSetBack() {
+        BackupStatus status = new BackupStatus(ModelCluster.rules(HOUR_MS, 0), new NoMetadata(), () -> steadyMs);
+        status.state(cluster.state);
+        assertThat(status.problemCount(nowMs - HOUR_MS)).isZero();
+
+        steadyMs += 60_000;
+        status.state(cluster.state.with("the store is away"));
+
+        assertThat(status.problemCount(nowMs - HOUR_MS + 60_000)).isOne();
+    }
+
+    private static final class NoMetadata implements MetadataView {
+        @Override
+        public ClusterImage image() {
+            return ClusterImage.empty("");
+        }
+
+        @Override
+        public void onChange(Consumer<ClusterImage> listener) {}
+    }
+}
