@@ -111,9 +111,9 @@ final class LogFiles {
         }
     }
 
-    /** Rewrites the topic id file if a crash has left it missing or torn. */
+    /** Rewrites the topic id file if it is missing, torn or damaged. */
     void restoreTopicId(Uuid topicId) {
-        if (readTopicId().isEmpty()) {
+        if (!readTopicId().equals(Optional.of(topicId))) {
             create(topicId);
         }
     }

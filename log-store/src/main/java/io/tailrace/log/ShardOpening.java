@@ -97,6 +97,9 @@ final class ShardOpening {
             wasRestarted = note.get().recoveryPoint() <= logStart;
         }
         Optional<Uuid> written = DurableFile.read(disk, directory.resolve(PartitionMetadata.FILE))
+                .filter(content -> found.entry() == null
+                        || !PartitionMetadata.hasChangedBit(
+                                content, found.entry().topicId()))
                 .flatMap(PartitionMetadata::decode);
         Uuid topicId = written.orElse(entry == null ? Uuid.ZERO_UUID : entry.topicId());
         if (entry != null && !topicId.equals(entry.topicId())) {

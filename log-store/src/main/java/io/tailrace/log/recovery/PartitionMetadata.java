@@ -2,6 +2,7 @@
 package io.tailrace.log.recovery;
 
 import java.nio.charset.StandardCharsets;
+import java.util.BitSet;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 
@@ -38,5 +39,15 @@ public final class PartitionMetadata {
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
+    }
+
+    /**
+     * Returns true if the content differs in one bit from that for this id. The file has no checksum, but the random id
+     * of another topic is never so close.
+     */
+    public static boolean hasChangedBit(byte[] content, Uuid topicId) {
+        BitSet difference = BitSet.valueOf(content);
+        difference.xor(BitSet.valueOf(encode(topicId)));
+        return difference.cardinality() == 1;
     }
 }
