@@ -15,6 +15,7 @@ import io.tailrace.log.producer.ProducerStates;
 import io.tailrace.log.recovery.LoadedLog;
 import io.tailrace.log.recovery.LogCheckpoint;
 import io.tailrace.log.recovery.UnloadedLog;
+import io.tailrace.log.segment.SegmentFiles;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
@@ -45,6 +46,9 @@ final class LogState {
     private LogConfig config;
 
     private long logStartOffset;
+    /** The log start before somebody removed the first segments, or {@link #UNKNOWN} if none is missing. */
+    private long startBeforeLoss = UNKNOWN;
+
     private long logEndOffset;
     private long nextOffset;
     private long sizeBytes;
@@ -160,6 +164,16 @@ final class LogState {
 
     void startAt(long offset) {
         logStartOffset = offset;
+        startBeforeLoss = UNKNOWN;
+    }
+
+    boolean hasLostStart() {
+        return startBeforeLoss != UNKNOWN;
+    }
+
+    /** Implements {@link PartitionLog#orderedStartOffset}. */
+    long orderedStartOffset() {
+        return startBeforeLoss == UNKNOWN ? logStartOffset : startBeforeLoss;
     }
 
     /** Returns the exclusive end offset of the written batches. */
@@ -198,7 +212,7 @@ final class LogState {
 
     LogCheckpoint position() {
         return new LogCheckpoint(
-                logStartOffset,
+                orderedStartOffset(),
                 Math.min(syncs.syncedEndOffset(), logEndOffset),
                 isUnrecovered() ? LogCheckpoint.UNKNOWN : logEndOffset,
                 sizeBytes,
@@ -343,6 +357,9 @@ final class LogState {
                 found.wasCut());
         epochsAtReload = null;
         producersAtReload = null;
+        if (found.logStartOffset() > logStartOffset) {
+            onLaterStart();
+        }
         logStartOffset = found.logStartOffset();
         endAt(found.segments().endOffset());
         sizeBytes = found.segments().sizeBytes();
@@ -361,6 +378,21 @@ final class LogState {
             found.segments().addUnsyncedFrom(syncs.syncedEndOffset());
         }
         return found;
+    }
+
+    /**
+     * Explains segments that begin above the checkpointed start. A crash may have come between retention and its
+     * checkpoint, and the deleted segments then still await their removal. Otherwise they are lost.
+     */
+    private void onLaterStart() {
+        boolean wereDeleted = isUnrecovered()
+                && shard.resources().disk().list(files.directory()).stream()
+                        .anyMatch(name -> name.endsWith(SegmentFiles.LOG + SegmentFiles.DELETED));
+        if (wereDeleted) {
+            shard.requestCheckpoint(partition);
+        } else if (syncs.syncedEndOffset() > logStartOffset) {
+            startBeforeLoss = orderedStartOffset();
+        }
     }
 
     private long journalEnd() {

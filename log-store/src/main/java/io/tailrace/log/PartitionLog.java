@@ -315,6 +315,19 @@ public final class PartitionLog {
         assert state.checkInvariants();
     }
 
+    /**
+     * Returns the start that retention and deletions have set. It lies below {@link #logStartOffset} if loading has
+     * found that the first segments were removed.
+     */
+    public long orderedStartOffset() {
+        return state.orderedStartOffset();
+    }
+
+    /** Returns true if the log has lost its first segments. It neither loads nor recovers the log. */
+    public boolean hasLostStart() {
+        return state.hasLostStart();
+    }
+
     /** Returns true if the current log start offset is stored in a checkpoint, so that a crash cannot move it back. */
     public boolean isStartDurable() {
         return !state.shard().movedStarts().containsKey(topicPartition());

@@ -145,7 +145,23 @@ final class HostedPartition {
 
     /** Returns true if a read or the loading of the log has found corruption. */
     boolean isCorrupt() {
-        return corrupt || log.isCorrupt();
+        return corrupt || log.isCorrupt() || hasLostStart();
+    }
+
+    /**
+     * Returns true if the log's first segments were removed, and other replicas should have them. Tiered partitions
+     * compare their start with the remote log instead.
+     */
+    private boolean hasLostStart() {
+        return log.hasLostStart() && remote == null && image().replicas().size() > 1;
+    }
+
+    /** Returns true if this log lacks the offset, and a replica that will take over should have it. */
+    boolean leavesToOthers(long offset) {
+        return hasLostStart()
+                && image().isr().size() > 1
+                && offset >= log.orderedStartOffset()
+                && offset < log.logStartOffset();
     }
 
     /** Returns what delays the replacement of this log. Call it only if the log is corrupt. */
@@ -256,7 +272,10 @@ final class HostedPartition {
     /** Returns the log start offset that clients see. For a tiered partition, that is the start of the remote log. */
     long startOffset() {
         RemoteLog known = remote;
-        return known == null ? log.logStartOffset() : known.startOffset();
+        if (known != null) {
+            return known.startOffset();
+        }
+        return hasLostStart() && image().isr().size() > 1 ? log.orderedStartOffset() : log.logStartOffset();
     }
 
     /**
@@ -264,7 +283,7 @@ final class HostedPartition {
      * local log.
      */
     long startOffset(Read request) {
-        return request.follower() == null ? startOffset() : log.logStartOffset();
+        return request.follower() == null || remote == null ? startOffset() : log.logStartOffset();
     }
 
     /**

@@ -72,7 +72,7 @@ final class PartitionReader {
             return new ReadVerdict.Refused(error);
         }
         PartitionLog log = partition.log();
-        if (!log.isOnline()) {
+        if (!log.isOnline() || partition.leavesToOthers(part.fetchOffset())) {
             return OFFLINE;
         }
         RemoteLog remote = request.follower() == null ? partition.remote() : null;

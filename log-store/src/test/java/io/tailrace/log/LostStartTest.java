@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.log.disk.SimDisk;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Random;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A log tells first segments that somebody has removed from those that its retention has deleted. */
+class LostStartTest {
+
+    private static final TopicPartition PARTITION = new TopicPartition("t", 0);
+    private static final Path DATA = Path.of("/data");
+    private static final LogConfig CONFIG =
+            LogConfig.from(Map.of(TopicSettings.INTERNAL_SEGMENT_BYTES, "100", "retention.ms", "1000"));
+
+    private SimDisk disk = new SimDisk();
+    private ShardLog shard = Logs.open(disk, DATA, CONFIG);
+    private PartitionLog log;
+
+    @BeforeEach
+    void writeFiveSegments() {
+        log = shard.create(PARTITION, new Uuid(1, 1), CONFIG, 0);
+        log.startEpoch(0);
+        for (int i = 0; i < 5; i++) {
+            Logs.append(log, Batches.of(100 * i, "v"));
+            Logs.commit(shard);
+        }
+        restart(false);
+    }
+
+    private void restart(boolean crashes, String... removed) {
+        if (!crashes) {
+            shard.close();
+        }
+        for (String name : removed) {
+            assertThat(disk.delete(DATA.resolve("t-0").resolve(name))).isTrue();
+        }
+        disk.syncDirectory(DATA);
+        disk = disk.afterCrash(new Random(1));
+        shard = Logs.open(disk, DATA, CONFIG);
+        log = shard.partition(PARTITION).orElseThrow();
+        assertThat(Logs.values(log, 4, 5, 1_000)).containsExactly("v");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void remembersRemovedSegmentsUntilItsStartIsMoved(boolean crashes) {
+        restart(crashes, "00000000000000000000.log", "00000000000000000001.log");
+        assertThat(log.logStartOffset()).isEqualTo(2);
+        assertThat(log.orderedStartOffset()).isZero();
+
+        restart(false);
+        assertThat(log.orderedStartOffset()).isZero();
+
+        log.advanceLogStart(3);
+        assertThat(log.orderedStartOffset()).isEqualTo(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void retentionLosesNothingEvenIfNoCheckpointHasItsStart(boolean crashes) {
+        assertThat(log.deleteOldSegments(1_150, 5)).isEqualTo(2);
+
+        restart(crashes);
+
+        assertThat(log.orderedStartOffset()).isEqualTo(2);
+    }
+}
