@@ -5,6 +5,7 @@ import io.tailrace.broker.simulation.platform.Network;
 import io.tailrace.broker.simulation.platform.SimProcess;
 import io.tailrace.cluster.bus.Addresses;
 import io.vertx.core.Context;
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.eventbus.DeliveryOptions;
 import io.vertx.core.eventbus.Message;
@@ -89,19 +90,22 @@ final class BusBridge {
 
     /** Runs on the receiving node. */
     private void deliver(Route route, Message<Object> message, Encoded request) {
-        route.to
-                .vertx()
-                .eventBus()
-                .request(message.address(), request.body, request.options())
-                .onComplete(reply -> {
-                    Encoded response =
-                            reply.succeeded() ? Encoded.of(reply.result()) : new Encoded(reply.cause(), null, 0);
-                    route.socket
-                            .peer()
-                            .send(
-                                    response.bytes,
-                                    () -> context.runOnContext(
-                                            arrived -> message.reply(response.body, response.options())));
-                });
+        request(route.to, message.address(), request).onComplete(reply -> {
+            Encoded response = reply.succeeded() ? Encoded.of(reply.result()) : new Encoded(reply.cause(), null, 0);
+            route.socket
+                    .peer()
+                    .send(
+                            response.bytes,
+                            () -> context.runOnContext(arrived -> message.reply(response.body, response.options())));
+        });
+    }
+
+    /** The real bus also fails a message whose codec a starting node has not registered yet. */
+    private static Future<Message<Object>> request(SimNode to, String address, Encoded request) {
+        try {
+            return to.vertx().eventBus().request(address, request.body, request.options());
+        } catch (IllegalArgumentException noCodec) {
+            return Future.failedFuture(new ReplyException(ReplyFailure.NO_HANDLERS, noCodec.getMessage()));
+        }
     }
 }

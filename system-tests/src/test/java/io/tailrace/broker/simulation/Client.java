@@ -24,6 +24,7 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartition;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -98,6 +99,21 @@ final class Client {
         return result.future();
     }
 
+    /** Runs a step for all items at once, and repeats it for each item until it succeeds. */
+    <T> Future<?> untilEachSucceeds(List<T> items, Function<T, Future<?>> step) {
+        return Future.all(items.stream()
+                .map(item -> retry(Integer.MAX_VALUE, () -> step.apply(item).map(Errors.NONE)))
+                .toList());
+    }
+
+    List<Host> hosts() {
+        return cluster.hosts();
+    }
+
+    Host anyHost() {
+        return pick(cluster.hosts());
+    }
+
     static Future<Errors> orNetworkError(Future<Errors> request) {
         return request.recover(failure -> failure instanceof DisconnectException
                 ? Future.succeededFuture(Errors.NETWORK_EXCEPTION)
@@ -109,7 +125,7 @@ final class Client {
     }
 
     long pauseMs() {
-        return 1L + random.nextInt(2 * cluster.plan.meanPauseMs());
+        return 1L + random.nextInt(2 * cluster.plan.pace().meanPauseMs());
     }
 
     <T> T pick(List<T> choices) {
@@ -128,7 +144,7 @@ final class Client {
     }
 
     <R> Future<R> sendToAnyNode(ApiMessage request, int version) {
-        return send(pick(cluster.hosts()).id(), request, version);
+        return send(anyHost().id(), request, version);
     }
 
     boolean knowsLeader(TopicPartition partition) {
@@ -220,6 +236,10 @@ final class Client {
 
     /** Returns the committed offset of a group, or -1. Fails with {@link DisconnectException} after any error. */
     Future<Long> committedOffset(String group, TopicPartition partition) {
+        return committed(group, partition).map(OffsetFetchResponsePartition::committedOffset);
+    }
+
+    Future<OffsetFetchResponsePartition> committed(String group, TopicPartition partition) {
         OffsetFetchRequestData request = new OffsetFetchRequestData()
                 .setGroupId(group)
                 .setRequireStable(true)
@@ -232,10 +252,7 @@ final class Client {
         return sendToCoordinator(CoordinatorType.GROUP, group, request, 7, error)
                 .compose(response -> error.applyAsInt(response) != 0
                         ? Future.failedFuture(DisconnectException.INSTANCE)
-                        : Future.succeededFuture(response.topics()
-                                .getFirst()
-                                .partitions()
-                                .getFirst()
-                                .committedOffset()));
+                        : Future.succeededFuture(
+                                response.topics().getFirst().partitions().getFirst()));
     }
 }

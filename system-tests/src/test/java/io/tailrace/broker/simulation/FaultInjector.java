@@ -2,11 +2,9 @@
 package io.tailrace.broker.simulation;
 
 import io.tailrace.broker.simulation.platform.Scheduler;
-import io.tailrace.broker.simulation.platform.SimProcess;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -20,6 +18,9 @@ final class FaultInjector {
 
     private static final int MAX_DURATION_MS = 12_000;
 
+    /** Longer than other faults, so that segments pile up and the status has to report it. */
+    private static final int MAX_STORE_FAULT_MS = 30_000;
+
     private final SimCluster cluster;
     private final Scheduler scheduler;
     private final Workload workload;
@@ -27,7 +28,6 @@ final class FaultInjector {
     private final SplittableRandom random;
     private final List<Future<?>> ongoing = new ArrayList<>();
     private Future<?> scaling = Future.succeededFuture();
-    private boolean hasCorrupted;
     private boolean isStopped;
 
     FaultInjector(SimCluster cluster, Workload workload, Operator operator) {
@@ -39,10 +39,11 @@ final class FaultInjector {
     }
 
     void start() {
-        scheduler.afterMs(random.nextInt(2 * cluster.plan.meanFaultGapMs()), () -> {
+        scheduler.afterMs(random.nextInt(2 * cluster.plan.pace().meanFaultGapMs()), () -> {
             if (!isStopped && !cluster.plan.faults().isEmpty()) {
                 SimFault fault = pick(cluster.plan.faults());
-                Host host = pick(cluster.hosts());
+                Host host =
+                        fault.damagesFiles() ? cluster.diskDamage.victim(pick(cluster.hosts())) : pick(cluster.hosts());
                 if (isPossible(fault, host)) {
                     long durationMs =
                             1L + random.nextInt(random.nextBoolean() ? MAX_DURATION_MS : MAX_DURATION_MS / 10);
@@ -64,11 +65,10 @@ final class FaultInjector {
     private boolean isPossible(SimFault fault, Host host) {
         return switch (fault) {
             case KILL, POWER_CUT -> host.isUp() && (cluster.plan.syncs() != Plan.Syncs.NEVER || isCalm());
-            case RESTART, PAUSE -> host.isServing();
-            case CORRUPTION -> !hasCorrupted && !closedSegments(host).isEmpty();
+            case RESTART, PAUSE, REMOVED_FILE, REMOVED_SEGMENTS -> host.isServing();
             case SCALING ->
                 scaling.isComplete()
-                        && (cluster.hasUnusedId() || cluster.hosts().size() > Plan.FOUNDERS);
+                        && (cluster.hasUnusedId() || cluster.hosts().size() > Plan.MIN_NODES);
             case REASSIGNMENT -> scaling.isComplete();
             case CLOCK_STEP -> !host.hasSteppedClock();
             default -> true;
@@ -88,11 +88,14 @@ final class FaultInjector {
             case POWER_CUT -> cutPower(List.of(host), durationMs);
             case POWER_CUT_OF_ALL -> cutPower(cluster.hosts(), durationMs);
             case RESTART -> host.stop().compose(stopped -> after(durationMs, host::start));
-            case PAUSE -> {
-                SimProcess process = host.node().process();
-                process.pause();
-                yield after(durationMs, process::resume);
+            case RESTART_OF_ALL -> {
+                boolean kills = random.nextBoolean();
+                yield Future.all(cluster.hosts().stream()
+                        .map(it -> end(it, kills).compose(down -> after(random.nextLong(durationMs), it::start)))
+                        .toList());
             }
+            case REELECTION -> after(0, cluster.quorum::reelectBeforeNextEntry);
+            case PAUSE -> after(durationMs, host.node().pause());
             case PARTITION -> partition(host, durationMs);
             case SLOW_LINK -> {
                 cluster.network.setBandwidth(host.id(), 20_000 + random.nextInt(300_000));
@@ -101,14 +104,21 @@ final class FaultInjector {
             case SLOW_DISK -> {
                 host.disk().setSpeed(200_000, TimeUnit.MILLISECONDS.toNanos(20 + random.nextInt(1_000)));
                 yield after(durationMs, () -> host.disk()
-                        .setSpeed(Plan.DISK_BYTES_PER_SECOND, cluster.plan.diskLatencyNanos()));
+                        .setSpeed(
+                                Plan.DISK_BYTES_PER_SECOND, cluster.plan.pace().diskLatencyNanos()));
             }
             case FULL_DISK -> {
                 host.expectFailure();
                 host.disk().content().capacityBytes(host.disk().content().usedBytes() + random.nextInt(20_000));
                 yield after(durationMs, () -> host.disk().content().capacityBytes(Long.MAX_VALUE));
             }
-            case CORRUPTION -> corrupt(host);
+            case CORRUPTION -> after(0, cluster.diskDamage::corruptClosedSegment);
+            case CHANGED_BIT -> after(0, cluster.diskDamage::changeAnyBit);
+            case REMOVED_FILE -> whileDown(host, cluster.diskDamage::removeAnyFile, durationMs);
+            case REMOVED_SEGMENTS -> whileDown(host, cluster.diskDamage::removeOldestSegments, durationMs);
+            case FLAKY_STORE, SLOW_STORE, STORE_OUTAGE, EMPTIED_STORE ->
+                cluster.storeFaults.disturb(fault, 1 + random.nextInt(MAX_STORE_FAULT_MS));
+            case DAMAGED_OBJECT -> after(0, cluster.storeFaults::damageObject);
             case FLOOD -> {
                 workload.flood(durationMs / 4);
                 yield scheduler.sleep(durationMs / 4);
@@ -119,7 +129,7 @@ final class FaultInjector {
             case CLOCK_STEP -> stepClocks(random.nextInt(3) == 0 ? cluster.hosts() : List.of(host), durationMs);
             case SCALING -> {
                 boolean adds =
-                        cluster.hasUnusedId() && (cluster.hosts().size() == Plan.FOUNDERS || random.nextBoolean());
+                        cluster.hasUnusedId() && (cluster.hosts().size() == Plan.MIN_NODES || random.nextBoolean());
                 scaling = adds ? operator.addNode() : operator.removeNode(host);
                 yield scaling;
             }
@@ -157,21 +167,23 @@ final class FaultInjector {
         return after(durationMs, () -> repairs.forEach(Runnable::run));
     }
 
-    private Future<?> corrupt(Host host) {
-        hasCorrupted = true;
-        cluster.oracle.onDamage(host);
-        Path segment = pick(closedSegments(host));
-        // The CRC does not cover a batch's offset and epoch, so the bit lies in the last record.
-        host.disk().content().flipBit(segment, 8 * host.disk().size(segment) - 1 - random.nextInt(16));
-        return Future.succeededFuture();
+    private Future<Void> end(Host host, boolean kills) {
+        if (kills) {
+            host.kill();
+        }
+        return host.stop();
     }
 
-    private static List<Path> closedSegments(Host host) {
-        return Plan.partitions(Plan.EVENTS).stream()
-                .map(partition -> ReplicaFiles.segments(host, partition))
-                .flatMap(segments -> segments.stream().limit(Math.max(0, segments.size() - 2)))
-                .filter(segment -> host.disk().size(segment) > 0)
-                .toList();
+    /** Changes the files of a stopped node, starts it, and gives it its leaderships back. */
+    private Future<?> whileDown(Host host, Runnable change, long durationMs) {
+        return end(host, random.nextInt(3) == 0)
+                .compose(down -> {
+                    if (!host.isUp()) {
+                        change.run();
+                    }
+                    return after(durationMs / 4, host::start);
+                })
+                .compose(started -> after(2_000, operator::electPreferredLeaders));
     }
 
     private Future<?> reassign(long durationMs) {

@@ -127,8 +127,16 @@ final class GroupMember {
                             isDone ? Outcome.OK : Outcome.UNKNOWN));
                     if (isDone) {
                         workload.onSuccess(ACTIVITY);
+                    } else if (response.succeeded()) {
+                        checkCommitError(Errors.forCode((short) error.applyAsInt(response.result())));
                     }
                 })
                 .mapEmpty();
+    }
+
+    private void checkCommitError(Errors error) {
+        if (!Client.isRetriable(error) && error != Errors.STALE_MEMBER_EPOCH && error != Errors.UNKNOWN_MEMBER_ID) {
+            workload.scheduler().violation(memberId + " got " + error + " for a commit");
+        }
     }
 }

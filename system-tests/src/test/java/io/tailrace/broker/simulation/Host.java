@@ -33,7 +33,10 @@ final class Host {
     Host(SimCluster cluster, int id, Path metadataDirectory) {
         this.cluster = cluster;
         this.id = id;
-        this.disk = new TimedDisk(cluster.scheduler, Plan.DISK_BYTES_PER_SECOND, cluster.plan.diskLatencyNanos());
+        this.disk = new TimedDisk(
+                cluster.scheduler,
+                Plan.DISK_BYTES_PER_SECOND,
+                cluster.plan.pace().diskLatencyNanos());
         this.clockSkewMs = cluster.scheduler.newRandom().nextInt(-MAX_CLOCK_SKEW_MS, MAX_CLOCK_SKEW_MS);
         Map<String, String> settings = cluster.plan.nodeSettings(id);
         try {

@@ -60,7 +60,7 @@ final class IdempotentProducer {
 
     private Pending newBatch() {
         List<Long> values = LongStream.generate(workload::newValue)
-                .limit(1 + client.random.nextInt(3))
+                .limit(1 + client.random.nextInt(workload.maxBatchRecords()))
                 .boxed()
                 .toList();
         SimpleRecord[] records =

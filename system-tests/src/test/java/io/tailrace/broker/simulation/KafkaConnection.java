@@ -2,6 +2,7 @@
 package io.tailrace.broker.simulation;
 
 import io.tailrace.broker.api.fetch.LogRecords;
+import io.tailrace.broker.net.SlicedRecords;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.LongPoll;
 import io.tailrace.broker.request.RequestContext;
@@ -22,6 +23,7 @@ import java.util.Deque;
 import org.apache.kafka.common.errors.DisconnectException;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.MessageUtil;
@@ -148,6 +150,17 @@ final class KafkaConnection {
                     .flatMap(topic -> topic.partitions().stream())
                     .filter(partition -> partition.records() instanceof LogRecords)
                     .forEach(partition -> partition.setRecords(copy((LogRecords) partition.records())));
+        }
+        if (response instanceof ShareFetchResponseData fetched) {
+            // The scripted member needs only the acquired offsets.
+            fetched.responses().stream()
+                    .flatMap(topic -> topic.partitions().stream())
+                    .forEach(partition -> {
+                        if (partition.records() instanceof SlicedRecords records) {
+                            records.release();
+                            partition.setRecords(MemoryRecords.EMPTY);
+                        }
+                    });
         }
         return MessageUtil.toByteBufferAccessor(response, version).buffer();
     }

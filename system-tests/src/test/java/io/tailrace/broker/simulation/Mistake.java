@@ -35,5 +35,25 @@ public enum Mistake {
     /** A corrupt log is deleted at the next image, without a report, while its replica may still be elected. */
     RECOPY_WHILE_ELIGIBLE,
     /** A leader takes the offset of a pipelined fetch for the synced one. */
-    PIPELINED_FETCH_TAKEN_FOR_SYNC
+    PIPELINED_FETCH_TAKEN_FOR_SYNC,
+    /** A node takes the revocations for loaded after an empty read, which a leader without a high watermark returns. */
+    REVOCATIONS_OF_AN_EMPTY_READ,
+    /** Nothing checks the batches from which a coordinator loads its state. */
+    UNCHECKED_COORDINATOR_BATCH,
+    /** The retention checks are timed by the wall clock. */
+    RETENTION_BY_WALL_CLOCK,
+    /** The controller leaves most voters in one rack. */
+    VOTERS_IN_ONE_RACK,
+    /** A tiered leader that has lost segments takes its start for a DeleteRecords. */
+    GAP_TAKEN_FOR_DELETION,
+    /** A transaction coordinator skips the transactions whose markers it began to write in an earlier epoch. */
+    MARKERS_LEFT_TO_AN_OLD_EPOCH,
+    /** A log writes a producer snapshot without the index entries of the aborted transactions below it. */
+    UNSAVED_ABORTED_TRANSACTION,
+    /** A coordinator gives the error of a fenced producer to all waiting requests. */
+    FENCING_ERROR_FOR_ALL,
+    /** The metadata log commits an entry that its leader decided in an earlier term. */
+    ENTRY_OF_AN_EARLIER_TERM,
+    /** As {@link #ENTRY_OF_AN_EARLIER_TERM}, and a controller that wins the next election keeps its old term. */
+    UNNOTICED_ELECTION
 }

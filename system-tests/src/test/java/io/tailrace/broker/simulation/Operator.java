@@ -2,6 +2,7 @@
 package io.tailrace.broker.simulation;
 
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
+import io.tailrace.protocol.BackupProtocol;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Supplier;
@@ -24,6 +25,10 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterC
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.UnregisterBrokerRequestData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarker;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarkerTopic;
+import org.apache.kafka.common.message.WriteTxnMarkersResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Changes the cluster through Kafka's admin requests. */
@@ -42,7 +47,7 @@ final class Operator {
     Future<Errors> createTopic(String name) {
         CreatableTopic topic = new CreatableTopic()
                 .setName(name)
-                .setNumPartitions(Plan.PARTITIONS)
+                .setNumPartitions(Plan.partitions(name).size())
                 .setReplicationFactor((short) 3);
         cluster.plan.topicSettings(name).forEach((key, value) -> topic.configs()
                 .add(new CreatableTopicConfig().setName(key).setValue(value)));
@@ -122,17 +127,37 @@ final class Operator {
     }
 
     private Future<Errors> setScaling(Host host, String state) {
-        return configure(() -> host, ConfigResource.Type.BROKER, Integer.toString(host.id()), ScalingNodes.KEY, state);
+        return configure(
+                () -> host, ConfigResource.Type.BROKER.id(), Integer.toString(host.id()), ScalingNodes.KEY, state);
     }
 
     Future<Errors> configureTopic(String topic, String key, String value) {
-        return configure(() -> client.pick(cluster.hosts()), ConfigResource.Type.TOPIC, topic, key, value);
+        return configure(client::anyHost, ConfigResource.Type.TOPIC.id(), topic, key, value);
     }
 
-    private Future<Errors> configure(
-            Supplier<Host> receiver, ConfigResource.Type type, String name, String key, String value) {
+    Future<Errors> configureGroup(String group, String key, String value) {
+        return configure(client::anyHost, ConfigResource.Type.GROUP.id(), group, key, value);
+    }
+
+    Future<Errors> dismissBackupIncidents() {
+        return configure(client::anyHost, BackupProtocol.RESOURCE_TYPE, BackupProtocol.CLEAR, "", "");
+    }
+
+    /** Sends a transaction marker of a producer that has no records. */
+    Future<?> writeMarker(TopicPartition partition, int producerEpoch) {
+        WriteTxnMarkersRequestData request = new WriteTxnMarkersRequestData()
+                .setMarkers(List.of(new WritableTxnMarker()
+                        .setProducerId(Integer.MAX_VALUE)
+                        .setProducerEpoch((short) producerEpoch)
+                        .setTopics(List.of(new WritableTxnMarkerTopic()
+                                .setName(partition.topic())
+                                .setPartitionIndexes(List.of(partition.partition()))))));
+        return client.<WriteTxnMarkersResponseData>sendToLeader(partition, request, 1, response -> 0);
+    }
+
+    private Future<Errors> configure(Supplier<Host> receiver, byte type, String name, String key, String value) {
         AlterConfigsResource resource =
-                new AlterConfigsResource().setResourceType(type.id()).setResourceName(name);
+                new AlterConfigsResource().setResourceType(type).setResourceName(name);
         resource.configs().add(new AlterableConfig().setName(key).setValue(value));
         IncrementalAlterConfigsRequestData request = new IncrementalAlterConfigsRequestData();
         request.resources().add(resource);

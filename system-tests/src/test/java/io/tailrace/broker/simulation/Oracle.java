@@ -94,6 +94,18 @@ final class Oracle {
         }
     }
 
+    /** Returns for each replica whether it is known to have the records from this offset on, and has no damage. */
+    List<Boolean> hasFrom(TopicPartition name, long offset) {
+        return image(name).replicas().stream()
+                .map(partition(name).replicas::get)
+                .map(it -> it != null
+                        && it.process.isAlive()
+                        && !damagedHosts.contains(it.process.host())
+                        && it.refresh()
+                        && it.log.logStartOffset() <= offset)
+                .toList();
+    }
+
     void onDamage(Host host) {
         damagedHosts.add(host.id());
     }

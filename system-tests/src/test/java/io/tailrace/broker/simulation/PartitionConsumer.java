@@ -9,7 +9,10 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
+import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
@@ -21,29 +24,46 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 
-/** Reads the committed records of one partition, and adds them to the history. */
+/** Reads the committed records of one partition. */
 final class PartitionConsumer {
 
     private static final byte READ_COMMITTED = 1;
     private static final int MAX_BYTES = 64 << 10;
 
-    private final Workload workload;
     private final Client client;
     private final TopicPartition partition;
-    private final Operation.Mode mode;
-    private final int span;
+    private final int maxWaitMs;
+    private final Consumer<List<Record>> sink;
     private long position;
     private long highWatermark = Long.MAX_VALUE;
 
-    /** @param span see {@link Operation.Poll} */
+    /**
+     * Creates a consumer that adds its records to the history.
+     *
+     * @param span see {@link Operation.Poll}
+     */
     PartitionConsumer(
             Workload workload, Client client, TopicPartition partition, Operation.Mode mode, int span, long position) {
-        this.workload = workload;
         this.client = client;
         this.partition = partition;
-        this.mode = mode;
-        this.span = span;
+        this.maxWaitMs = mode == Operation.Mode.ASSIGN ? 500 : 50;
         this.position = position;
+        this.sink = records -> workload.add(new Operation.Poll(
+                client.id,
+                mode,
+                span,
+                workload.nowMs(),
+                records.stream()
+                        .map(it -> new Operation.Seen(
+                                partition, it.offset(), it.value().getLong()))
+                        .toList()));
+    }
+
+    PartitionConsumer(Client client, TopicPartition partition, Consumer<Record> sink) {
+        this.client = client;
+        this.partition = partition;
+        this.maxWaitMs = 50;
+        this.sink = records -> records.forEach(sink);
     }
 
     long position() {
@@ -58,7 +78,7 @@ final class PartitionConsumer {
     Future<?> poll() {
         FetchRequestData request = new FetchRequestData()
                 .setIsolationLevel(READ_COMMITTED)
-                .setMaxWaitMs(mode == Operation.Mode.ASSIGN ? 500 : 50)
+                .setMaxWaitMs(maxWaitMs)
                 .setMinBytes(1)
                 .setMaxBytes(MAX_BYTES)
                 .setTopics(List.of(new FetchTopic()
@@ -83,11 +103,8 @@ final class PartitionConsumer {
         highWatermark = fetched.highWatermark();
         Deque<AbortedTransaction> aborted = new ArrayDeque<>(fetched.abortedTransactions());
         Set<Long> abortedProducers = new HashSet<>();
-        List<Operation.Seen> seen = new ArrayList<>();
-        for (RecordBatch batch : ((MemoryRecords) fetched.records()).batches()) {
-            if (!batch.isValid()) {
-                break; // the broker sends files unchecked, and repairs a corrupt one later
-            }
+        List<Record> seen = new ArrayList<>();
+        for (RecordBatch batch : intactBatches((MemoryRecords) fetched.records())) {
             while (!aborted.isEmpty() && aborted.peek().firstOffset() <= batch.lastOffset()) {
                 abortedProducers.add(aborted.remove().producerId());
             }
@@ -97,15 +114,28 @@ final class PartitionConsumer {
                         abortedProducers.remove(batch.producerId());
                     }
                 } else if (record.offset() >= position && !abortedProducers.contains(batch.producerId())) {
-                    seen.add(new Operation.Seen(
-                            partition, record.offset(), record.value().getLong()));
+                    seen.add(record);
                 }
             }
             position = Math.max(position, batch.nextOffset());
         }
         if (!seen.isEmpty()) {
-            workload.add(new Operation.Poll(client.id, mode, span, workload.nowMs(), seen));
+            sink.accept(seen);
         }
         return true;
+    }
+
+    /** The broker sends files unchecked, and repairs a corrupt one later. Kafka's consumer fails at such a batch. */
+    private static List<RecordBatch> intactBatches(MemoryRecords records) {
+        List<RecordBatch> intact = new ArrayList<>();
+        try {
+            for (RecordBatch batch : records.batches()) {
+                batch.ensureValid();
+                intact.add(batch);
+            }
+        } catch (CorruptRecordException | InvalidRecordException damaged) {
+            return intact;
+        }
+        return intact;
     }
 }

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.simulation;
 
+import static io.tailrace.broker.simulation.SimFault.CHANGED_BIT;
+import static io.tailrace.broker.simulation.SimFault.CLOCK_STEP;
 import static io.tailrace.broker.simulation.SimFault.CORRUPTION;
+import static io.tailrace.broker.simulation.SimFault.FLOOD;
 import static io.tailrace.broker.simulation.SimFault.FULL_DISK;
 import static io.tailrace.broker.simulation.SimFault.KILL;
 import static io.tailrace.broker.simulation.SimFault.PARTITION;
@@ -10,34 +13,44 @@ import static io.tailrace.broker.simulation.SimFault.POWER_CUT;
 import static io.tailrace.broker.simulation.SimFault.POWER_CUT_OF_ALL;
 import static io.tailrace.broker.simulation.SimFault.REASSIGNMENT;
 import static io.tailrace.broker.simulation.SimFault.RECONFIGURATION;
+import static io.tailrace.broker.simulation.SimFault.REELECTION;
+import static io.tailrace.broker.simulation.SimFault.REMOVED_SEGMENTS;
+import static io.tailrace.broker.simulation.SimFault.RESTART_OF_ALL;
 import static io.tailrace.broker.simulation.SimFault.SCALING;
 import static io.tailrace.broker.simulation.SimFault.SLOW_DISK;
+import static io.tailrace.broker.simulation.SimFault.STORE_OUTAGE;
 
+import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.log.TopicSettings;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * The settings that a seed selects. Each run enables only some faults, because a mix of all hides the effects of each.
+ * The cluster, the clients and the faults that a seed selects. Each run has only some features and faults, because a mix
+ * of all hides the effects of each.
  *
- * @param meanFaultGapMs the mean time between two faults
- * @param meanPauseMs the mean time between two requests of a client
+ * @param nodes how many nodes the cluster begins with
+ * @param racks the rack of each node that may ever start, from node 1 on
  */
 record Plan(
         Scenario scenario,
+        Set<Feature> features,
         List<SimFault> faults,
+        int nodes,
+        List<Integer> racks,
         Syncs syncs,
         int minInSync,
-        int shards,
-        int meanFaultGapMs,
-        int meanPauseMs,
-        long diskLatencyNanos,
-        long networkLatencyNanos) {
+        Sizes sizes,
+        Pace pace) {
 
     /** The topic whose history is checked. */
     static final String EVENTS = "events";
@@ -45,12 +58,22 @@ record Plan(
     /** The topic for floods and deletions. Only the equality of its replicas is checked. */
     static final String BULK = "bulk";
 
+    /** The topic that retention must keep small. */
+    static final String EXPIRING = "expiring";
+
+    /** The topic that compaction must keep small. */
+    static final String TABLE = "table";
+
     static final int PARTITIONS = 3;
-    static final int FOUNDERS = 3;
-    static final int MAX_NODES = 5;
+    static final int COORDINATOR_PARTITIONS = 2;
+    static final int MIN_NODES = 3;
+    static final int MAX_NODES = 6;
+    static final int SMALL_SEGMENT_BYTES = 4_096;
     static final long CLOCK_STEP_MS = 3_600_000;
     static final long DISK_BYTES_PER_SECOND = 4 << 20;
     static final long NETWORK_BYTES_PER_SECOND = 4 << 20;
+    static final String SECRET = "the secret of a simulated cluster";
+    static final String BACKUP_PLACE = "/simulated/backup";
 
     /** When the replicas of {@link #EVENTS} sync. */
     enum Syncs {
@@ -59,63 +82,163 @@ record Plan(
         NEVER
     }
 
-    static Plan of(Scenario scenario, SplittableRandom random) {
-        if (scenario.kind() == Scenario.Kind.CLOCK_STEPS) {
-            // Frequent steps and slow syncs, so that steps meet waiting requests and followers that are behind.
-            return new Plan(scenario, List.of(SimFault.CLOCK_STEP), Syncs.ALWAYS, 2, 2, 300, 60, 100_000_000, 500_000);
+    /**
+     * The sizes in {@link #EVENTS}.
+     *
+     * @param localRetention the key and the value that limit the local part of a tiered topic
+     */
+    record Sizes(int segmentBytes, int maxBatchRecords, Map.Entry<String, String> localRetention) {
+
+        static final Sizes PLAIN = new Sizes(16_384, 3, Map.entry("local.retention.bytes", "1"));
+
+        static Sizes of(SplittableRandom random) {
+            return new Sizes(
+                    2_048 << random.nextInt(4),
+                    1 << random.nextInt(4),
+                    switch (random.nextInt(4)) {
+                        case 0 -> Map.entry("local.retention.bytes", "30000");
+                        case 1 -> Map.entry("local.retention.ms", "10000");
+                        default -> PLAIN.localRetention;
+                    });
         }
-        if (scenario.kind() != Scenario.Kind.FAULTS && scenario.kind() != Scenario.Kind.TIERED) {
-            return of(scenario, random, Syncs.ALWAYS, 2, List.of());
+
+        /** The largest batch fits into a segment. */
+        int maxRecordBytes() {
+            return segmentBytes / (maxBatchRecords + 2);
         }
-        if (scenario.mistake() != Mistake.NONE) {
-            return exposing(scenario, random);
-        }
-        Syncs syncs = random.nextInt(5) < 4 ? Syncs.ALWAYS : Syncs.NEVER;
-        int minInSync = syncs == Syncs.NEVER || random.nextInt(4) > 0 ? 2 : 1;
-        List<SimFault> faults = Arrays.stream(SimFault.values())
-                .filter(fault -> random.nextInt(5) < 2 && fault.isSurvivable(syncs, minInSync))
-                .toList();
-        return of(scenario, random, syncs, minInSync, faults);
     }
 
-    /** Returns a plan with the faults that expose the scenario's mistake, so that few seeds suffice. */
-    private static Plan exposing(Scenario scenario, SplittableRandom random) {
-        Syncs syncs = scenario.mistake() == Mistake.CRASH_TAKEN_FOR_CLEAN_STOP ? Syncs.NEVER : Syncs.ALWAYS;
-        List<SimFault> faults =
-                switch (scenario.mistake()) {
-                    case LOST_TRANSACTION_MARKER -> List.of(PARTITION, POWER_CUT, FULL_DISK);
-                    case CRASH_TAKEN_FOR_CLEAN_STOP -> List.of(POWER_CUT);
-                    case DELETION_BY_OLD_IMAGE -> List.of(REASSIGNMENT, REASSIGNMENT, POWER_CUT_OF_ALL, SCALING);
-                    case RECOPY_WHILE_ELIGIBLE -> List.of(CORRUPTION, CORRUPTION, RECONFIGURATION);
-                    case SHRINK_BEFORE_COMMIT -> List.of(PARTITION, SLOW_DISK);
-                    case PIPELINED_FETCH_TAKEN_FOR_SYNC -> List.of(SimFault.FLOOD, SLOW_DISK);
-                    default -> List.of(KILL, PAUSE, PARTITION);
-                };
-        return of(scenario, random, syncs, 2, faults);
+    /**
+     * @param meanFaultGapMs the mean time between two faults
+     * @param meanPauseMs the mean time between two requests of a client
+     */
+    record Pace(int shards, int meanFaultGapMs, int meanPauseMs, long diskLatencyNanos, long networkLatencyNanos) {
+
+        static Pace of(SplittableRandom random) {
+            return new Pace(
+                    1 + random.nextInt(2),
+                    800 + random.nextInt(4_000),
+                    60 + random.nextInt(400),
+                    random.nextBoolean() ? 200_000 : 1_000_000 + random.nextInt(8_000_000),
+                    random.nextBoolean() ? 100_000 : 500_000 + random.nextInt(5_000_000));
+        }
+
+        /** Keeps a run cheap, although it has more clients and more faults to choose from. */
+        Pace forManyClients() {
+            return new Pace(shards, meanFaultGapMs / 2, 2 * meanPauseMs + 100, diskLatencyNanos, networkLatencyNanos);
+        }
+
+        Pace withFaultGap(int gapMs) {
+            return new Pace(shards, gapMs, meanPauseMs, diskLatencyNanos, networkLatencyNanos);
+        }
     }
 
-    private static Plan of(
-            Scenario scenario, SplittableRandom random, Syncs syncs, int minInSync, List<SimFault> faults) {
-        return new Plan(
+    static Plan of(Scenario scenario) {
+        SplittableRandom random = new SplittableRandom(~scenario.seed());
+        Plan plain = new Plan(
                 scenario,
-                faults,
-                syncs,
-                minInSync,
-                1 + random.nextInt(2),
-                800 + random.nextInt(4_000),
-                60 + random.nextInt(400),
-                random.nextBoolean() ? 200_000 : 1_000_000 + random.nextInt(8_000_000),
-                random.nextBoolean() ? 100_000 : 500_000 + random.nextInt(5_000_000));
+                EnumSet.of(Feature.TRANSACTIONS),
+                List.of(),
+                MIN_NODES,
+                List.of(),
+                Syncs.ALWAYS,
+                2,
+                Sizes.PLAIN,
+                Pace.of(random));
+        return switch (scenario.kind()) {
+            case FAULTS -> drawn(scenario, plain.pace.forManyClients(), random);
+            case AIMED_FAULTS -> plain.exposing(scenario.mistake(), random);
+            // Frequent steps and slow syncs, so that steps meet waiting requests and followers that are behind.
+            case CLOCK_STEPS -> plain.with(CLOCK_STEP).with(new Pace(2, 300, 60, 100_000_000, 500_000));
+            case HANGING_STORE -> plain.with(Feature.TIERING).with(new Sizes(100_000, 3, Sizes.PLAIN.localRetention));
+            default -> plain;
+        };
+    }
+
+    private static Plan drawn(Scenario scenario, Pace pace, SplittableRandom random) {
+        Set<Feature> features = EnumSet.allOf(Feature.class);
+        features.removeIf(feature -> random.nextInt(feature == Feature.TRANSACTIONS ? 4 : 2) == 0);
+        Syncs syncs = random.nextInt(6) > 0 ? Syncs.ALWAYS : Syncs.NEVER;
+        int minInSync = syncs == Syncs.NEVER || random.nextInt(6) > 0 ? 2 : 1;
+        int odds = 2 + random.nextInt(3);
+        List<SimFault> faults = Arrays.stream(SimFault.values())
+                .filter(fault ->
+                        random.nextInt(odds) == 0 && fault.isSurvivable(syncs, minInSync) && fault.appliesTo(features))
+                .toList();
+        int nodes = MIN_NODES + Math.max(0, random.nextInt(4) - 1);
+        return new Plan(scenario, features, faults, nodes, racks(random), syncs, minInSync, Sizes.of(random), pace);
+    }
+
+    private static List<Integer> racks(SplittableRandom random) {
+        List<Integer> racks = new ArrayList<>(List.of(0, 0, 1, 1, 2, 2));
+        Collections.shuffle(racks, random);
+        return racks;
+    }
+
+    /** Returns a plan with the features and faults that expose a mistake, so that few seeds suffice. */
+    private Plan exposing(Mistake mistake, SplittableRandom random) {
+        return switch (mistake) {
+            case LOST_TRANSACTION_MARKER -> with(PARTITION, POWER_CUT, FULL_DISK);
+            case CRASH_TAKEN_FOR_CLEAN_STOP ->
+                new Plan(scenario, features, List.of(POWER_CUT), nodes, racks, Syncs.NEVER, minInSync, sizes, pace);
+            case DELETION_BY_OLD_IMAGE -> with(REASSIGNMENT, REASSIGNMENT, POWER_CUT_OF_ALL, SCALING);
+            case RECOPY_WHILE_ELIGIBLE -> with(CORRUPTION, CORRUPTION, RECONFIGURATION);
+            case SHRINK_BEFORE_COMMIT -> with(PARTITION, SLOW_DISK);
+            case PIPELINED_FETCH_TAKEN_FOR_SYNC -> with(FLOOD, SLOW_DISK);
+            case REVOCATIONS_OF_AN_EMPTY_READ -> with(Feature.REVOCATIONS).with(RESTART_OF_ALL);
+            case UNCHECKED_COORDINATOR_BATCH ->
+                with(Feature.IDLE_GROUPS).with(CHANGED_BIT, CHANGED_BIT, PAUSE).with(pace.withFaultGap(500));
+            case RETENTION_BY_WALL_CLOCK -> with(CLOCK_STEP);
+            case VOTERS_IN_ONE_RACK ->
+                new Plan(scenario, features, faults, 5, racks(random), syncs, minInSync, sizes, pace)
+                        .with(Feature.RACKS);
+            case GAP_TAKEN_FOR_DELETION ->
+                with(Feature.TIERING)
+                        .with(STORE_OUTAGE, REMOVED_SEGMENTS)
+                        .with(new Sizes(SMALL_SEGMENT_BYTES, 3, sizes.localRetention));
+            case UNSAVED_ABORTED_TRANSACTION ->
+                with(POWER_CUT_OF_ALL)
+                        .with(new Sizes(400, 1, sizes.localRetention))
+                        .with(pace.withFaultGap(4_000));
+            case ENTRY_OF_AN_EARLIER_TERM, UNNOTICED_ELECTION -> with(REELECTION, REELECTION, RECONFIGURATION);
+            default -> with(KILL, PAUSE, PARTITION);
+        };
+    }
+
+    private Plan with(SimFault... only) {
+        return new Plan(scenario, features, List.of(only), nodes, racks, syncs, minInSync, sizes, pace);
+    }
+
+    private Plan with(Feature added) {
+        Set<Feature> more = EnumSet.of(added);
+        more.addAll(features);
+        return new Plan(scenario, more, faults, nodes, racks, syncs, minInSync, sizes, pace);
+    }
+
+    private Plan with(Sizes other) {
+        return new Plan(scenario, features, faults, nodes, racks, syncs, minInSync, other, pace);
+    }
+
+    private Plan with(Pace other) {
+        return new Plan(scenario, features, faults, nodes, racks, syncs, minInSync, sizes, other);
+    }
+
+    boolean has(Feature feature) {
+        return features.contains(feature);
+    }
+
+    int rackOf(int nodeId) {
+        return racks.get(nodeId - 1);
     }
 
     /** Segments are small and background work is frequent, so that a short run has all of it. */
     Map<String, String> nodeSettings(int nodeId) {
         Map<String, String> settings = new TreeMap<>();
         settings.put("node.id", Integer.toString(nodeId));
-        settings.put("shards", Integer.toString(shards));
+        settings.put("shards", Integer.toString(pace.shards));
         settings.put("log.dirs", Host.LOG_DIRECTORY.toString());
         settings.put("cluster.listener", "127.0.0.1:9093");
-        settings.put("cluster.secret", "the secret of a simulated cluster");
+        settings.put("cluster.secret", SECRET);
         settings.put("min.insync.replicas", "2");
         settings.put("replica.lag.time.max.ms", "6000");
         settings.put("leader.imbalance.check.interval.seconds", "15");
@@ -127,43 +250,74 @@ record Plan(
         settings.put("log.scrub.interval.ms", "10000");
         // The default of an hour would reject records when a step adds to the skew of a node's clock.
         settings.put("log.message.timestamp.after.max.ms", Long.toString(2 * CLOCK_STEP_MS));
-        settings.put("offsets.topic.num.partitions", "2");
-        settings.put("transaction.state.log.num.partitions", "2");
+        settings.put("offsets.topic.num.partitions", Integer.toString(COORDINATOR_PARTITIONS));
+        settings.put("transaction.state.log.num.partitions", Integer.toString(COORDINATOR_PARTITIONS));
+        settings.put("share.coordinator.state.topic.num.partitions", "1");
         settings.put("group.consumer.session.timeout.ms", "8000");
         settings.put("group.consumer.min.session.timeout.ms", "8000");
         settings.put("group.consumer.heartbeat.interval.ms", "1000");
         settings.put("group.consumer.min.heartbeat.interval.ms", "1000");
-        if (scenario.isTiered()) {
+        settings.put("group.share.delivery.count.limit", "10");
+        if (has(Feature.RACKS)) {
+            settings.put("broker.rack", "rack-" + rackOf(nodeId));
+        }
+        if (has(Feature.TIERING)) {
             settings.put("remote.storage.to", "/simulated/store");
-            settings.put("remote.storage.sweep.interval.ms", "15000");
+            settings.put("remote.storage.sweep.interval.ms", "8000");
+            if (has(Feature.ENCRYPTED_TIERING)) {
+                settings.put("remote.storage.secret", SECRET);
+            }
+        }
+        if (has(Feature.BACKUP)) {
+            settings.put("backup.to", BACKUP_PLACE);
+            settings.put("backup.secret", SECRET);
+            settings.put("backup.interval.ms", "3000");
+            settings.put("backup.partition.wait.ms", "6000");
+            settings.put("backup.retention.ms", "60000");
+            settings.put("backup.verify.interval.ms", "20000");
         }
         return settings;
+    }
+
+    List<String> topics() {
+        return has(Feature.COMPACTION) ? List.of(EVENTS, BULK, EXPIRING, TABLE) : List.of(EVENTS, BULK, EXPIRING);
     }
 
     Map<String, String> topicSettings(String topic) {
         Map<String, String> settings = new TreeMap<>();
         settings.put("min.insync.replicas", Integer.toString(minInSync));
-        if (topic.equals(BULK)) {
-            settings.put("segment.bytes", "1048576");
-            settings.put("retention.bytes", "1048576");
-        } else {
-            settings.put(TopicSettings.INTERNAL_SEGMENT_BYTES, "16384");
-            if (syncs == Syncs.NEVER) {
-                settings.put("flush.messages", Long.toString(Long.MAX_VALUE));
+        switch (topic) {
+            case BULK -> settings.putAll(Map.of("segment.bytes", "1048576", "retention.bytes", "1048576"));
+            case EXPIRING -> {
+                settings.put(TopicSettings.INTERNAL_SEGMENT_BYTES, Integer.toString(SMALL_SEGMENT_BYTES));
+                settings.put("retention.bytes", Integer.toString(SMALL_SEGMENT_BYTES));
+                settings.put("retention.ms", "20000");
+            }
+            case TABLE -> {
+                settings.put(TopicSettings.INTERNAL_SEGMENT_BYTES, Integer.toString(SMALL_SEGMENT_BYTES));
+                settings.put("cleanup.policy", "compact");
+                settings.put("min.cleanable.dirty.ratio", "0.1");
+            }
+            default -> {
+                settings.put(TopicSettings.INTERNAL_SEGMENT_BYTES, Integer.toString(sizes.segmentBytes));
+                if (syncs == Syncs.NEVER) {
+                    settings.put("flush.messages", Long.toString(Long.MAX_VALUE));
+                }
             }
         }
-        if (scenario.isTiered()) {
+        if (has(Feature.RACKS) && has(Feature.LEADER_RACKS)) {
+            settings.put(LeaderRacks.KEY, "rack-" + rackOf(2));
+        }
+        if (has(Feature.TIERING) && !topic.equals(TABLE)) {
+            Map.Entry<String, String> local = (topic.equals(EVENTS) ? sizes : Sizes.PLAIN).localRetention;
             settings.put("remote.storage.enable", "true");
-            settings.put("local.retention.bytes", "1");
-            settings.computeIfPresent(
-                    TopicSettings.INTERNAL_SEGMENT_BYTES,
-                    (key, bytes) -> scenario.kind() == Scenario.Kind.TIERED ? "10000" : "100000");
+            settings.put(local.getKey(), local.getValue());
         }
         return settings;
     }
 
     static List<TopicPartition> partitions(String topic) {
-        return IntStream.range(0, PARTITIONS)
+        return IntStream.range(0, topic.equals(EVENTS) || topic.equals(BULK) ? PARTITIONS : 1)
                 .mapToObj(index -> new TopicPartition(topic, index))
                 .toList();
     }

@@ -1,10 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.simulation;
 
+import io.tailrace.broker.simulation.platform.Alters;
 import io.tailrace.broker.simulation.platform.Replaces;
+import io.tailrace.cluster.bus.ByteBudget;
+import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.ListOffsets;
+import io.tailrace.cluster.bus.LogReplay;
+import io.tailrace.cluster.bus.LogRequest;
+import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.replication.FetchAnswer;
 import io.tailrace.cluster.replication.FetchPosition;
@@ -20,19 +29,32 @@ import io.tailrace.cluster.replication.ReplicaSet;
 import io.tailrace.cluster.replication.ReplicaWindow;
 import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.PartitionLog;
+import io.tailrace.log.segment.Segments;
+import io.tailrace.protocol.record.IntactBatches;
+import io.tailrace.protocol.record.RecordBatchView;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
 
 /** The code of each {@link Mistake}. Each method behaves as the one that it replaces, unless its mistake is planted. */
 public final class PlantedMistakes {
 
     private static final Map<Object, ReplicaSet> REPLICA_SETS = new IdentityHashMap<>();
+
+    private static final Map<Object, Integer> KNOWN_LEADERS = new IdentityHashMap<>();
+
+    /** The replays of revocations that have had an empty read. */
+    private static final Set<LogReplay> EXHAUSTED = new HashSet<>();
 
     private static SimCluster cluster;
     private static Mistake planted;
@@ -47,6 +69,8 @@ public final class PlantedMistakes {
         cluster = newCluster;
         planted = cluster.plan.scenario().mistake();
         REPLICA_SETS.clear();
+        EXHAUSTED.clear();
+        KNOWN_LEADERS.clear();
     }
 
     @Replaces(value = PartitionLog.class, in = "GroupCommit")
@@ -186,5 +210,112 @@ public final class PlantedMistakes {
     @Replaces(value = LeaderEvent.FollowerFetched.class, in = "FollowerProgress")
     public static long syncedOffset(LeaderEvent.FollowerFetched<?> fetched) {
         return planted == Mistake.PIPELINED_FETCH_TAKEN_FOR_SYNC ? fetched.fetchOffset() : fetched.syncedOffset();
+    }
+
+    /** Reads instead of asking for the end of the log. */
+    @Replaces(value = LogReplay.class, in = "Revocations")
+    public static LogRequest<?> nextRequest(LogReplay replay, long nowMs) {
+        LogRequest<?> request = replay.nextRequest(nowMs);
+        if (planted != Mistake.REVOCATIONS_OF_AN_EMPTY_READ
+                || !(request instanceof ListOffsets list)
+                || list.parts().getFirst().timestamp() != ListOffsetsRequest.LATEST_TIMESTAMP) {
+            return request;
+        }
+        return new Read(
+                Isolation.READ_COMMITTED,
+                nowMs + (EXHAUSTED.contains(replay) ? 1_000 : 0),
+                new ReadGate(1),
+                new ByteBudget(1 << 20),
+                List.of(new Read.Part(list.parts().getFirst().partition(), replay.offset(), 1 << 20, -1, -1)));
+    }
+
+    @Replaces(value = LogReplay.class, in = "Revocations")
+    public static void onReply(LogReplay replay, Object reply, Consumer<LogReplay.Part> state) {
+        long before = replay.offset();
+        replay.onReply(reply, state);
+        if (planted == Mistake.REVOCATIONS_OF_AN_EMPTY_READ
+                && reply instanceof Read.Reply
+                && replay.offset() == before) {
+            EXHAUSTED.add(replay);
+        }
+    }
+
+    @Replaces(value = LogReplay.class, in = "Revocations")
+    public static boolean isLoaded(LogReplay replay) {
+        return replay.isLoaded() || EXHAUSTED.contains(replay);
+    }
+
+    @Replaces(
+            value = IntactBatches.class,
+            in = {"LogReplay", "CheckedReads"})
+    public static IntactBatches of(ByteBuffer bytes, long fromOffset, long endOffset) {
+        if (planted != Mistake.UNCHECKED_COORDINATOR_BATCH) {
+            return IntactBatches.of(bytes, fromOffset, endOffset);
+        }
+        int size = 0;
+        long next = fromOffset;
+        for (RecordBatchView batch = new RecordBatchView().over(bytes); batch.next(); ) {
+            size += batch.sizeInBytes();
+            next = batch.nextOffset();
+        }
+        return new IntactBatches(size, next, "");
+    }
+
+    @Alters(value = "Housekeeping.tick", lastArgument = true)
+    public static long timeOfHousekeeping(long steadyMs) {
+        return planted == Mistake.RETENTION_BY_WALL_CLOCK ? System.currentTimeMillis() : steadyMs;
+    }
+
+    @Alters(value = "Racks.areVotersAtRisk", in = "VoteMove")
+    public static boolean areVotersAtRisk(boolean areAtRisk) {
+        return planted != Mistake.VOTERS_IN_ONE_RACK && areAtRisk;
+    }
+
+    /** A restore may move the start of the remote log over a gap. */
+    @Alters("LedPartition.isRestoring")
+    public static boolean mayMoveStartOverGap(boolean isRestoring) {
+        return planted == Mistake.GAP_TAKEN_FOR_DELETION || isRestoring;
+    }
+
+    @Alters(value = "LeaderReplica.lowWatermark", in = "TieredLogs")
+    public static long lowestStartOfFollowers(long offset) {
+        return planted == Mistake.GAP_TAKEN_FOR_DELETION ? -1 : offset;
+    }
+
+    @Replaces(value = Map.class, in = "Endings.serve")
+    public static Object getOrDefault(Map<Object, Set<String>> inProgress, Object term, Object none) {
+        if (planted != Mistake.MARKERS_LEFT_TO_AN_OLD_EPOCH) {
+            return inProgress.containsKey(term) ? inProgress.get(term) : none;
+        }
+        Set<String> ofAllEpochs = new HashSet<>();
+        inProgress.values().forEach(ofAllEpochs::addAll);
+        return ofAllEpochs;
+    }
+
+    @Replaces(value = Segments.class, in = "LogTickets")
+    public static void flushChangedAborted(Segments segments) {
+        if (planted != Mistake.UNSAVED_ABORTED_TRANSACTION) {
+            segments.flushChangedAborted();
+        }
+    }
+
+    @Alters("AppendErrors.concernsOneProducer")
+    public static boolean concernsOneProducer(boolean concernsOne) {
+        return planted != Mistake.FENCING_ERROR_FOR_ALL && concernsOne;
+    }
+
+    @Replaces(value = MetadataLog.class, in = "ControllerVerticle")
+    public static CompletionStage<Long> append(MetadataLog log, long term, byte[] entry) {
+        boolean ignoresTerm = planted == Mistake.ENTRY_OF_AN_EARLIER_TERM || planted == Mistake.UNNOTICED_ELECTION;
+        return log.append(ignoresTerm ? SimQuorum.ANY_TERM : term, entry);
+    }
+
+    /** Hides from a leading controller that it has a new term. */
+    @Replaces(value = MetadataLog.Listener.class, in = "SimQuorum$Replica")
+    public static void onLeadership(MetadataLog.Listener listener, long term, int leaderId) {
+        Integer before = KNOWN_LEADERS.put(listener, leaderId);
+        if (planted != Mistake.UNNOTICED_ELECTION || before == null || before != leaderId) {
+            listener.onLeadership(term, leaderId);
+        }
     }
 }

@@ -2,7 +2,10 @@
 package io.tailrace.broker.simulation;
 
 import io.tailrace.broker.controller.CleanShutdown;
+import io.tailrace.broker.simulation.platform.Alters;
 import io.tailrace.broker.simulation.platform.Replaces;
+import io.tailrace.broker.store.ObjectStore;
+import io.tailrace.broker.store.StoreAddress;
 import io.tailrace.cluster.metadata.ControllerRequest.BrokerHeartbeat;
 import io.tailrace.cluster.replication.FollowerEffect;
 import io.tailrace.log.LogConfig;
@@ -10,6 +13,7 @@ import io.tailrace.log.LogFailure;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.ShardLog;
 import io.tailrace.log.journal.JournalPolicy;
+import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -96,5 +100,18 @@ public final class Probes {
     public static boolean wantFence(BrokerHeartbeat heartbeat) {
         return heartbeat.wantFence()
                 || cluster.host(heartbeat.nodeId()).orElseThrow().staysFenced();
+    }
+
+    @Replaces(value = StoreAddress.class, in = "BackupVerticle")
+    public static ObjectStore open(StoreAddress address, Vertx vertx, long timeoutMs, Path spool) {
+        return address.toString().equals(Plan.BACKUP_PLACE)
+                ? cluster.backupStore
+                : address.open(vertx, timeoutMs, spool);
+    }
+
+    /** The scrub of the remote store starts a pass after 28 of these intervals, which no run would reach. */
+    @Alters(value = "TieringSettings.sweepIntervalMs", in = "RemoteScrub")
+    public static long scrubInterval(long sweepIntervalMs) {
+        return sweepIntervalMs / 10;
     }
 }

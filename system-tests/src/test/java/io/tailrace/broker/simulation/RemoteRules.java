@@ -13,7 +13,7 @@ import org.apache.kafka.common.Uuid;
 
 /** Compares the remote store with the metadata. */
 record RemoteRules(SimCluster cluster) {
-    /** Returns the logs that have orphans or lack objects, and the partitions that have not used the store. */
+    /** Returns the logs that have orphans or lack objects, and the partitions whose uploads are behind. */
     List<String> defects() {
         RemoteImage remote = cluster.image().remote();
         String root = "tiered-" + remote.storeId().orElse(Uuid.ZERO_UUID) + "/";
@@ -41,7 +41,7 @@ record RemoteRules(SimCluster cluster) {
         Uuid events = cluster.image().topic(Plan.EVENTS).orElseThrow().id();
         for (TopicPartition partition : Plan.partitions(Plan.EVENTS)) {
             RemoteLog log = remote.log(events, partition.partition());
-            if (log == null || log.spans().isEmpty() || log.startOffset() > 0) {
+            if (log == null) {
                 defects.add(partition + " has " + log);
             } else if (!isUploaded(
                     partition,

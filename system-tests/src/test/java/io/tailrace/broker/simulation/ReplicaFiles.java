@@ -38,8 +38,7 @@ final class ReplicaFiles {
 
     private void compare(TopicPartition partition, Map<Integer, NavigableMap<Long, String>> replicas) {
         // Replicas of the bulk topic and of tiered topics delete their old segments at different times.
-        long start = partition.topic().equals(Plan.EVENTS)
-                        && !cluster.plan.scenario().isTiered()
+        long start = partition.topic().equals(Plan.EVENTS) && !cluster.plan.has(Feature.TIERING)
                 ? 0
                 : replicas.values().stream()
                         .mapToLong(it -> it.isEmpty() ? Long.MAX_VALUE : it.firstKey())
@@ -59,16 +58,20 @@ final class ReplicaFiles {
     private static NavigableMap<Long, String> batches(Host host, TopicPartition partition) {
         NavigableMap<Long, String> batches = new TreeMap<>();
         for (Path segment : segments(host, partition)) {
-            try (DiskFile file = host.disk().content().open(segment, Disk.OpenMode.READ)) {
-                ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
-                file.read(bytes, 0);
-                MemoryRecords.readableRecords(bytes.flip())
-                        .batches()
-                        .forEach(it -> batches.put(
-                                it.baseOffset(), "epoch " + it.partitionLeaderEpoch() + ", CRC " + it.checksum()));
-            }
+            read(host, segment)
+                    .batches()
+                    .forEach(it -> batches.put(
+                            it.baseOffset(), "epoch " + it.partitionLeaderEpoch() + ", CRC " + it.checksum()));
         }
         return batches;
+    }
+
+    static MemoryRecords read(Host host, Path segment) {
+        try (DiskFile file = host.disk().content().open(segment, Disk.OpenMode.READ)) {
+            ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
+            file.read(bytes, 0);
+            return MemoryRecords.readableRecords(bytes.flip());
+        }
     }
 
     static List<Path> segments(Host host, TopicPartition partition) {

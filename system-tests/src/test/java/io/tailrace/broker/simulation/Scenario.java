@@ -10,8 +10,10 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
 
     /** What happens to the cluster. */
     public enum Kind {
-        /** The seed selects some of the faults. */
+        /** The seed selects the cluster, its features and some of the faults. */
         FAULTS,
+        /** The cluster has the features and faults that expose the planted mistake. */
+        AIMED_FAULTS,
         /** Producers send far more than the slowest node can store. There is no other fault. */
         OVERLOAD,
         /** All nodes lose power, and the one that returns last has a damaged batch above its recovery point. */
@@ -20,8 +22,14 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
         LOST_LOGS,
         /** As {@link #LOST_LOGS}, and the other nodes have registered but are still fenced when that one is elected. */
         SLOW_PEERS,
-        /** As {@link #FAULTS}, with tiered topics and a faulty remote store. */
-        TIERED,
+        /** A node starts with a damaged transaction marker that its producer snapshots do not cover. */
+        DAMAGED_MARKER,
+        /** The group coordinators get markers of a fenced producer. There is no other fault. */
+        FENCED_MARKERS,
+        /** Transaction coordinators get a new leader epoch while they write markers. */
+        EPOCH_DURING_MARKERS,
+        /** A node loses power when a log begins a leader epoch, and again after its recovery. */
+        CRASHES_AT_NEW_EPOCHS,
         /** The remote store of tiered topics hangs. There is no other fault. */
         HANGING_STORE,
         /** Wall clocks step. There is no other fault. */
@@ -32,17 +40,38 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
     public static Scenario of(long seed) {
         return seed % 10 == 0
                 ? new Scenario(Kind.OVERLOAD, seed, 20_000, Mistake.NONE)
-                : new Scenario(Kind.FAULTS, seed, 40_000, Mistake.NONE);
+                : new Scenario(Kind.FAULTS, seed, 30_000, Mistake.NONE);
     }
 
     /** Returns a scenario with a planted mistake, and with the faults that expose it. */
     public static Scenario of(long seed, Mistake mistake) {
-        long durationMs = mistake == Mistake.RECOPY_WHILE_ELIGIBLE ? 80_000 : 40_000; // segments must close first
-        return new Scenario(
-                mistake == Mistake.NO_BACK_PRESSURE ? Kind.OVERLOAD : Kind.FAULTS, seed, durationMs, mistake);
+        return switch (mistake) {
+            case NO_BACK_PRESSURE -> new Scenario(Kind.OVERLOAD, seed, 40_000, mistake);
+            case FENCING_ERROR_FOR_ALL -> new Scenario(Kind.FENCED_MARKERS, seed, 5_000, mistake);
+            case MARKERS_LEFT_TO_AN_OLD_EPOCH -> new Scenario(Kind.EPOCH_DURING_MARKERS, seed, 15_000, mistake);
+            case UNNOTICED_ELECTION -> new Scenario(Kind.AIMED_FAULTS, seed, 10_000, mistake);
+            case VOTERS_IN_ONE_RACK -> new Scenario(Kind.AIMED_FAULTS, seed, 1_000, mistake);
+            // Segments must close first.
+            case RECOPY_WHILE_ELIGIBLE -> new Scenario(Kind.AIMED_FAULTS, seed, 80_000, mistake);
+            default -> new Scenario(Kind.AIMED_FAULTS, seed, 40_000, mistake);
+        };
     }
 
-    public boolean isTiered() {
-        return kind == Kind.TIERED || kind == Kind.HANGING_STORE;
+    /** Parses the result of {@link #toString}. */
+    public static Scenario parse(String text) {
+        String[] parts = text.split(":");
+        return new Scenario(
+                Kind.valueOf(parts[0]), Long.parseLong(parts[1]), Long.parseLong(parts[2]), Mistake.valueOf(parts[3]));
+    }
+
+    /** Returns the command that runs this scenario alone. */
+    public String command() {
+        return "bin/test 'SimulationTest#losesNothing*' "
+                + (equals(of(seed)) ? "-Dtailrace.seed=" + seed : "-Dtailrace.scenario=" + this);
+    }
+
+    @Override
+    public String toString() {
+        return kind + ":" + seed + ":" + durationMs + ":" + mistake;
     }
 }

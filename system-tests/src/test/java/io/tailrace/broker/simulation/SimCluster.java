@@ -15,6 +15,9 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.TopicPartition;
 
 /** The machines of one simulation, and what connects them. */
 final class SimCluster {
@@ -25,7 +28,10 @@ final class SimCluster {
     final Plan plan;
     final Network network;
     final SimStore store;
+    final SimStore backupStore;
     final SimQuorum quorum;
+    final DiskDamage diskDamage;
+    final StoreFaults storeFaults;
     final Oracle oracle = new Oracle(this);
 
     private final Path metadataRoot;
@@ -37,10 +43,14 @@ final class SimCluster {
     SimCluster(Scheduler scheduler, Plan plan, Path metadataRoot) {
         this.scheduler = scheduler;
         this.plan = plan;
-        this.store = new SimStore(scheduler);
+        this.store = new SimStore(scheduler, "the remote store");
+        this.backupStore = new SimStore(scheduler, "the backup's store");
         this.metadataRoot = metadataRoot;
-        this.network = new Network(scheduler, Plan.NETWORK_BYTES_PER_SECOND, plan.networkLatencyNanos());
+        this.network = new Network(
+                scheduler, Plan.NETWORK_BYTES_PER_SECOND, plan.pace().networkLatencyNanos());
         this.quorum = new SimQuorum(scheduler, network);
+        this.diskDamage = new DiskDamage(this);
+        this.storeFaults = new StoreFaults(this);
     }
 
     /** Adds a machine with an empty disk, and starts its node. */
@@ -76,7 +86,27 @@ final class SimCluster {
     }
 
     void onImage(ClusterImage applied) {
-        image = applied.version() > image.version() ? applied : image;
+        if (applied.version() > image.version()) {
+            image = applied;
+            storeFaults.onImage(applied);
+        }
+    }
+
+    List<TopicPartition> partitions() {
+        return image().topics().values().stream()
+                .flatMap(topic -> IntStream.range(0, topic.partitions().size())
+                        .mapToObj(index -> new TopicPartition(topic.name(), index)))
+                .toList();
+    }
+
+    /** Returns true if all nodes serve, and know the partition's latest leader epoch. */
+    boolean agreesOnLeader(TopicPartition partition) {
+        Function<ClusterImage, Optional<Integer>> epoch =
+                it -> it.partition(partition.topic(), partition.partition()).map(PartitionImage::leaderEpoch);
+        Optional<Integer> latest = epoch.apply(image());
+        return hosts().stream()
+                .allMatch(host -> host.isServing()
+                        && epoch.apply(host.node().core().metadata().image()).equals(latest));
     }
 
     /** Describes the nodes that do not serve, and the partitions with a replica that is not in sync. */

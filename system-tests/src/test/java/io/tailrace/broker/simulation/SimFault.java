@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.simulation;
 
+import java.util.Set;
+
 /** What can happen to a simulated cluster. {@link FaultInjector} injects these. */
 enum SimFault {
     /** SIGKILL; the page cache survives. */
@@ -10,6 +12,10 @@ enum SimFault {
     POWER_CUT_OF_ALL,
     /** SIGTERM and a new start. */
     RESTART,
+    /** All nodes are killed or stopped, and start at different times. */
+    RESTART_OF_ALL,
+    /** The controller wins the next election while an entry is on its way to the metadata log. */
+    REELECTION,
     PAUSE,
     /** A node loses some or all other nodes, in both directions or one. Clients still reach it. */
     PARTITION,
@@ -18,6 +24,12 @@ enum SimFault {
     FULL_DISK,
     /** One bit of a closed segment changes, once in a run. */
     CORRUPTION,
+    /** A bit changes in any file of the log directory. */
+    CHANGED_BIT,
+    /** A file or a whole log is removed while its node is down. */
+    REMOVED_FILE,
+    /** The oldest segments of a replica are removed while its node is down. */
+    REMOVED_SEGMENTS,
     FLOOD,
     /** A partition gets other replicas, or the same in another order. Some moves are cancelled. */
     REASSIGNMENT,
@@ -27,14 +39,38 @@ enum SimFault {
     /** A node joins, or one leaves. */
     SCALING,
     /** The wall clock of one node, or of all, steps by an hour in either direction, and is corrected later. */
-    CLOCK_STEP;
+    CLOCK_STEP,
+    /** A store loses, delays, repeats and damages some requests. */
+    FLAKY_STORE,
+    SLOW_STORE,
+    /** A store hangs, or refuses all requests. */
+    STORE_OUTAGE,
+    /** A store loses all objects. The operator brings those of tiered topics back. */
+    EMPTIED_STORE,
+    /** An object is removed, or a bit in it changes. */
+    DAMAGED_OBJECT;
+
+    boolean stopsNodes() {
+        return this == RESTART || this == RESTART_OF_ALL || this == REMOVED_FILE || this == REMOVED_SEGMENTS;
+    }
+
+    boolean damagesFiles() {
+        return this == CORRUPTION || this == CHANGED_BIT || this == REMOVED_FILE || this == REMOVED_SEGMENTS;
+    }
+
+    boolean appliesTo(Set<Feature> features) {
+        return switch (this) {
+            case FLAKY_STORE, SLOW_STORE, STORE_OUTAGE, EMPTIED_STORE, DAMAGED_OBJECT ->
+                features.contains(Feature.TIERING) || features.contains(Feature.BACKUP);
+            default -> true;
+        };
+    }
 
     /** Returns true if a topic with these settings must lose nothing through this fault. */
     boolean isSurvivable(Plan.Syncs syncs, int minInSync) {
         return switch (this) {
-            case POWER_CUT_OF_ALL -> syncs != Plan.Syncs.NEVER;
-            case CORRUPTION -> syncs == Plan.Syncs.ALWAYS && minInSync > 1;
-            default -> true;
+            case POWER_CUT_OF_ALL, RESTART_OF_ALL -> syncs != Plan.Syncs.NEVER;
+            default -> !damagesFiles() || (syncs == Plan.Syncs.ALWAYS && minInSync > 1);
         };
     }
 }

@@ -3,8 +3,11 @@ package io.tailrace.broker.simulation;
 
 import io.tailrace.broker.ClusterLinks;
 import io.tailrace.broker.NodeCore;
+import io.tailrace.broker.NodeParts;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.controller.MetaProperties;
+import io.tailrace.broker.gateway.ClusterLogs;
+import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.broker.replication.LinkReplicaTransport;
 import io.tailrace.broker.replication.ReplicaTransport;
 import io.tailrace.broker.simulation.platform.SimProcess;
@@ -12,6 +15,9 @@ import io.tailrace.broker.simulation.platform.SimVertx;
 import io.tailrace.broker.store.ObjectStore;
 import io.tailrace.broker.tiered.TieringSettings;
 import io.tailrace.cluster.metadata.MetadataLog;
+import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.log.KeyIndexes;
+import io.tailrace.gateway.log.Revocations;
 import io.tailrace.log.LogDirectories;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.StorageException;
@@ -24,11 +30,19 @@ import io.vertx.core.internal.VertxInternal;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.IntConsumer;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.DisconnectException;
 
 /** One process of a node: the real {@link NodeCore}, with simulated links in place of Ratis and sockets. */
 final class SimNode implements ClusterLinks {
+
+    /** A client of the gateway that may do anything. */
+    static final Visitor VISITOR = new Visitor(NodeApis.NODE, "", (principal, host, operation, type, name) -> true);
+
+    private static final long CALL_TIMEOUT_MS = 20_000;
 
     private final SimCluster cluster;
     private final SimProcess process;
@@ -39,7 +53,11 @@ final class SimNode implements ClusterLinks {
     private final SimStreams streams;
     private final SimQuorum.Replica metadataLog;
     private final Promise<Void> exited = Promise.promise();
+    private final long startedMs;
     private NodeCore core;
+    private Revocations revocations;
+    private KeyIndexes keyIndexes;
+    private long runsSinceMs = Long.MAX_VALUE;
     private boolean isServing;
     private boolean isStopping;
 
@@ -48,6 +66,7 @@ final class SimNode implements ClusterLinks {
         this.process = process;
         this.config = config;
         this.disk = disk;
+        this.startedMs = cluster.scheduler.nowMs();
         this.vertx = SimVertx.create(process);
         this.main = vertx.createEventLoopContext();
         this.streams = new SimStreams(cluster, process, vertx);
@@ -80,6 +99,57 @@ final class SimNode implements ClusterLinks {
         return isServing;
     }
 
+    NodeParts parts() {
+        return new NodeParts(core, vertx, process.host());
+    }
+
+    Revocations revocations() {
+        return revocations;
+    }
+
+    KeyIndexes keyIndexes() {
+        return keyIndexes;
+    }
+
+    /** Returns the problems that {@code /readyz} lists. */
+    List<String> problems() {
+        return Stream.concat(parts().problems().stream(), revocations.problems().stream())
+                .toList();
+    }
+
+    long startedMs() {
+        return startedMs;
+    }
+
+    /** Returns the time since which the node has served without a pause. */
+    long runsSinceMs() {
+        return runsSinceMs;
+    }
+
+    /** Returns the action that ends the pause. */
+    Runnable pause() {
+        process.pause();
+        runsSinceMs = Long.MAX_VALUE;
+        return () -> {
+            process.resume();
+            runsSinceMs = cluster.scheduler.nowMs();
+        };
+    }
+
+    /** Runs work on the node, as a request to its gateway would. Any failure becomes a {@link DisconnectException}. */
+    <T> Future<T> call(Function<SimNode, Future<T>> work) {
+        if (!isServing || isStopping || !process.isAlive()) {
+            return Future.failedFuture(DisconnectException.INSTANCE);
+        }
+        Promise<T> result = Promise.promise();
+        Runnable fail = () -> result.tryFail(DisconnectException.INSTANCE);
+        cluster.scheduler.afterMs(CALL_TIMEOUT_MS, fail);
+        main.runOnContext(arrived -> work.apply(this)
+                .onComplete(done -> cluster.scheduler.afterNanos(
+                        0, done.succeeded() ? () -> result.tryComplete(done.result()) : fail)));
+        return result.future();
+    }
+
     /** @param onFailure called if the node cannot start or go on */
     void start(Consumer<Throwable> onFailure) {
         Handler<Throwable> fail = failure -> cluster.scheduler.afterNanos(0, () -> onFailure.accept(failure));
@@ -97,8 +167,17 @@ final class SimNode implements ClusterLinks {
             core = new NodeCore(vertx, config, this, directories, List.of(identity), List.of());
             core.metadata().onChange(cluster::onImage);
             core.broken().onSuccess(fail);
-            core.start().onComplete(done -> isServing = true, fail);
+            core.start().onComplete(done -> serve(), fail);
         });
+    }
+
+    /** Starts the parts of the gateway that follow logs. */
+    private void serve() {
+        ClusterLogs logs = parts().newLogs();
+        revocations = new Revocations(vertx, logs, core.metadata(), parts().newApis(), VISITOR);
+        keyIndexes = new KeyIndexes(vertx, logs, core.metadata(), disk, Host.LOG_DIRECTORY.resolve("key-indexes"), 0);
+        runsSinceMs = cluster.scheduler.nowMs();
+        isServing = true;
     }
 
     /** Completes when the process has exited, for any reason. */
@@ -107,7 +186,13 @@ final class SimNode implements ClusterLinks {
             process.exit();
         } else if (!isStopping) {
             isStopping = true;
-            main.runOnContext(signal -> core.stop().onComplete(done -> cluster.scheduler.afterNanos(0, process::exit)));
+            main.runOnContext(signal -> {
+                revocations.close();
+                keyIndexes
+                        .close()
+                        .transform(closed -> core.stop())
+                        .onComplete(done -> cluster.scheduler.afterNanos(0, process::exit));
+            });
         }
         return exited.future();
     }

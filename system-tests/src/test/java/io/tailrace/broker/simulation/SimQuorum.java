@@ -29,6 +29,9 @@ import org.apache.kafka.common.message.DescribeQuorumResponseData.Listener;
  */
 final class SimQuorum {
 
+    /** Lets a planted mistake append in whichever term is current. */
+    static final long ANY_TERM = -1;
+
     private static final int VOTERS = 3;
     private static final long TICK_MS = 100;
     private static final long ELECTION_TIMEOUT_MS = 2_500;
@@ -53,6 +56,7 @@ final class SimQuorum {
     private Replica leader;
     private long term;
     private long nextElectionMs;
+    private boolean isReelectionDue;
 
     SimQuorum(Scheduler scheduler, Network network) {
         this.scheduler = scheduler;
@@ -68,6 +72,15 @@ final class SimQuorum {
         member.votes |= lacksVoters;
         member.replica = new Replica(process, member);
         return member.replica;
+    }
+
+    List<Integer> voterIds() {
+        return voters().map(member -> member.replica.id).toList();
+    }
+
+    /** As if the leader had paused, and had won the election that followed. */
+    void reelectBeforeNextEntry() {
+        isReelectionDue = true;
     }
 
     private Stream<Member> voters() {
@@ -250,7 +263,12 @@ final class SimQuorum {
 
         @Override
         public CompletionStage<Long> append(long entryTerm, byte[] entry) {
-            return asLeader(entryTerm, () -> {
+            if (isReelectionDue && equals(leader)) {
+                isReelectionDue = false;
+                scheduler.log("QUORUM node " + id + " leads term " + ++term + " too");
+                replicate();
+            }
+            return asLeader(entryTerm == ANY_TERM ? term : entryTerm, () -> {
                 log.add(new Entry(new LogPosition(term, log.size()), entry));
                 replicate();
                 return log.size() - 1L;

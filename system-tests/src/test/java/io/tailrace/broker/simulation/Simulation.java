@@ -3,8 +3,10 @@ package io.tailrace.broker.simulation;
 
 import io.tailrace.broker.chaos.Checker;
 import io.tailrace.broker.simulation.platform.Scheduler;
+import io.tailrace.broker.simulation.platform.SimStore;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.log.TopicSettings;
 import io.tailrace.log.disk.SimDisk;
 import io.tailrace.log.journal.JournalFiles;
 import io.tailrace.protocol.time.SteadyClock;
@@ -18,9 +20,11 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
- * One run of a cluster. It starts three nodes, runs the clients under faults or overload, and then checks that the
+ * One run of a cluster. It starts the nodes, runs the clients under faults or overload, and then checks that the
  * cluster recovers and that the history is correct. {@link Simulator} loads this class and calls it.
  */
 public final class Simulation {
@@ -29,6 +33,7 @@ public final class Simulation {
     private static final long RECOVERY_TIMEOUT_MS = 180_000;
 
     private static final long CHECK_INTERVAL_MS = 250;
+    private static final long SLOW_CHECK_INTERVAL_MS = 3_000;
 
     /** Under overload, each client must complete a request in this time. */
     private static final long MAX_STALL_MS = 15_000;
@@ -39,13 +44,16 @@ public final class Simulation {
     private final SimCluster cluster;
     private final Workload workload;
     private final Operator operator;
+    private final Status status;
 
     private Simulation(Scheduler scheduler, Scenario scenario, Path directory) {
         this.scheduler = scheduler;
-        this.cluster = new SimCluster(scheduler, Plan.of(scenario, scheduler.newRandom()), directory);
+        this.cluster = new SimCluster(scheduler, Plan.of(scenario), directory);
         this.workload = new Workload(cluster);
         this.operator = new Operator(cluster);
+        this.status = new Status(cluster);
         Probes.attachTo(cluster);
+        Situations.attachTo(cluster, operator);
         PlantedMistakes.plant(cluster);
     }
 
@@ -66,33 +74,61 @@ public final class Simulation {
     }
 
     private void run() {
-        IntStream.range(0, Plan.FOUNDERS).forEach(node -> cluster.addHost());
-        await("the cluster does not start", cluster::defects);
-        await(
-                "topics are not created",
-                () -> Future.all(operator.createTopic(Plan.EVENTS), operator.createTopic(Plan.BULK)),
-                List::of);
-        workload.start();
-        await("the clients do not start", () -> workload.failingSince(0));
-        scheduler.everyMs(CHECK_INTERVAL_MS, cluster.oracle::checkAllEligibleReplicas);
+        start();
         Scenario scenario = cluster.plan.scenario();
         switch (scenario.kind()) {
-            case FAULTS -> injectFaults(scenario.durationMs());
+            case FAULTS, AIMED_FAULTS -> injectFaults(scenario.durationMs());
             case OVERLOAD -> overload(scenario.durationMs());
             case DAMAGED_TAIL, LOST_LOGS, SLOW_PEERS -> damageTheLastToReturn(scenario);
-            case TIERED -> injectStoreFaults(scenario.durationMs());
+            case DAMAGED_MARKER -> damageMarker(scenario.durationMs());
+            case FENCED_MARKERS -> sendFencedMarkers(scenario.durationMs());
+            case EPOCH_DURING_MARKERS -> Situations.inject(scenario.durationMs());
+            case CRASHES_AT_NEW_EPOCHS -> {
+                Host host = cluster.hosts().getFirst();
+                host.stop().onComplete(stopped -> host.start()); // starts the first new epochs
+                Situations.inject(scenario.durationMs());
+            }
             case CLOCK_STEPS -> stepClocks(scenario.durationMs());
             case HANGING_STORE -> hangStore(scenario.durationMs());
         }
+        checkRepairs();
         checkProgress();
-        if (scenario.isTiered()) {
-            await("uploads do not catch up, or orphans stay", new RemoteRules(cluster)::defects);
-            scheduler.runFor(4_000); // the replicas delete their segments
-            await("records are missing from the store", workload::readAll, cluster::defects);
-        }
+        checkBackgroundWork();
+        checkStatus();
         if (scheduler.violations().isEmpty()) {
             checkHistory();
         }
+    }
+
+    private void start() {
+        Plan plan = cluster.plan;
+        IntStream.range(0, plan.nodes()).forEach(node -> cluster.addHost());
+        await("the cluster does not start", cluster::defects);
+        await(
+                "topics are not created",
+                () -> Future.all(
+                        plan.topics().stream().map(operator::createTopic).toList()),
+                List::of);
+        if (plan.has(Feature.SHARE_GROUPS)) {
+            configure(() -> operator.configureGroup(ShareMember.GROUP, "share.auto.offset.reset", "earliest"));
+        }
+        workload.start();
+        await("the clients do not start", () -> workload.failingSince(0));
+        if (plan.has(Feature.COMPACTION)) {
+            cluster.image().topics().keySet().stream()
+                    .filter(topic -> topic.startsWith("_"))
+                    .forEach(this::useSmallSegments);
+        }
+        scheduler.everyMs(CHECK_INTERVAL_MS, cluster.oracle::checkAllEligibleReplicas);
+    }
+
+    private void useSmallSegments(String topic) {
+        configure(() -> operator.configureTopic(
+                topic, TopicSettings.INTERNAL_SEGMENT_BYTES, Integer.toString(2 * Plan.SMALL_SEGMENT_BYTES)));
+    }
+
+    private void configure(Supplier<Future<Errors>> change) {
+        await("a setting is not changed", () -> change.get().expecting(error -> error == Errors.NONE), List::of);
     }
 
     private void injectFaults(long durationMs) {
@@ -122,7 +158,7 @@ public final class Simulation {
                         .forEach(segment -> disk.flipBit(segment, 8 * disk.size(segment) - 1));
             }
         }
-        for (Host peer : cluster.hosts().subList(0, Plan.FOUNDERS - 1)) {
+        for (Host peer : cluster.hosts().subList(0, Plan.MIN_NODES - 1)) {
             if (scenario.kind() == Scenario.Kind.SLOW_PEERS) {
                 peer.stayFencedFor(7_000);
             }
@@ -132,26 +168,36 @@ public final class Simulation {
         last.start();
     }
 
-    private void injectStoreFaults(long durationMs) {
-        cluster.store.setFaultPercent(scheduler.newRandom().nextInt(15));
-        for (long delayMs = 0; delayMs < durationMs; delayMs += durationMs / 4) {
-            scheduler.afterMs(delayMs, workload::readFromStart);
+    /** Without its snapshots, the node replays all markers of the log when it starts. */
+    private void damageMarker(long durationMs) {
+        scheduler.runFor(durationMs);
+        Host host = cluster.diskDamage.victim(cluster.hosts().getLast());
+        await("a node does not stop", host::stop, List::of);
+        cluster.diskDamage.corruptMarkers();
+        host.start();
+    }
+
+    private void sendFencedMarkers(long durationMs) {
+        for (long elapsedMs = 0; elapsedMs < durationMs; elapsedMs += 5) {
+            for (int index = 0; index < Plan.COORDINATOR_PARTITIONS; index++) {
+                operator.writeMarker(
+                        new TopicPartition(Topic.GROUP_METADATA_TOPIC_NAME, index), elapsedMs < 500 ? 1 : 0);
+            }
+            scheduler.runFor(5);
         }
-        injectFaults(durationMs);
-        cluster.store.setFaultPercent(0);
     }
 
     /** A store that hangs fails no produce request, costs no in-sync replica, and stops no client. */
     private void hangStore(long durationMs) {
         await("nothing is uploaded", new RemoteRules(cluster)::unused);
-        cluster.store.setHangs(true);
+        cluster.store.setState(SimStore.State.HANGING);
         workload.readFromStart();
         long failedBefore = cluster.countOf(Client.FAILED_PRODUCE);
         watchForCollapse(durationMs);
         if (cluster.countOf(Client.FAILED_PRODUCE) > failedBefore) {
             scheduler.violation("produce requests have failed while the store hung");
         }
-        cluster.store.setHangs(false);
+        cluster.store.setState(SimStore.State.UP);
         int objects = cluster.store.names().size();
         scheduler.runFor(MAX_RESUME_MS);
         if (cluster.store.names().size() == objects) {
@@ -187,10 +233,10 @@ public final class Simulation {
     /** Overload slows clients down. It never costs an in-sync replica, and never stops a client. */
     private void overload(long durationMs) {
         SplittableRandom random = scheduler.newRandom();
-        Host slowest = cluster.hosts().get(random.nextInt(Plan.FOUNDERS));
+        Host slowest = cluster.hosts().get(random.nextInt(Plan.MIN_NODES));
         long bytesPerSecond = Plan.DISK_BYTES_PER_SECOND / 4;
         if (random.nextBoolean()) {
-            slowest.disk().setSpeed(bytesPerSecond, cluster.plan.diskLatencyNanos());
+            slowest.disk().setSpeed(bytesPerSecond, cluster.plan.pace().diskLatencyNanos());
         } else {
             cluster.network.setBandwidth(slowest.id(), bytesPerSecond);
         }
@@ -208,15 +254,66 @@ public final class Simulation {
         }
     }
 
+    /** Damage must be repaired without an operator. Only an object that was the last copy may be reported instead. */
+    private void checkRepairs() {
+        scheduler.log("RECOVERY");
+        if (cluster.plan.faults().contains(SimFault.DAMAGED_OBJECT)) {
+            await("a damaged object is neither repaired nor reported", () -> cluster.storeFaults.unnoticed(problems()));
+            cluster.storeFaults.restoreObjects();
+        }
+        // Time would close these segments. Their size does it sooner.
+        cluster.diskDamage.withDamagedActiveSegment().stream()
+                .map(TopicPartition::topic)
+                .distinct()
+                .filter(topic -> topic.startsWith("_") || topic.equals(Plan.BULK))
+                .forEach(this::useSmallSegments);
+        await("a damaged segment is not repaired", cluster.diskDamage::unrepaired);
+    }
+
     /** Once the faults have ended, all replicas catch up and every client succeeds again. */
     private void checkProgress() {
-        scheduler.log("RECOVERY");
         await("replicas do not catch up", cluster::defects);
         long recoveredMs = scheduler.nowMs();
         await("clients do not succeed again", () -> workload.failingSince(recoveredMs));
         await("clients do not finish", workload::stop, cluster::defects);
         await("a transaction stays open, or records are missing", workload::readAll, cluster::defects);
+        for (CheckingClient activity : workload.activities()) {
+            await(activity.getClass().getSimpleName() + " does not get all", activity::verify, cluster::defects);
+        }
         await("replicas do not catch up", cluster::defects);
+    }
+
+    private void checkBackgroundWork() {
+        EndRules rules = new EndRules(cluster);
+        await("retention or compaction has stopped", rules::oversizedLogs);
+        await("the loss of one rack would stop writes", rules::crowdedRacks);
+        await("the backup lacks records", SLOW_CHECK_INTERVAL_MS, () -> rules.gapsInBackup(workload));
+        if (cluster.plan.has(Feature.TIERING)) {
+            await("uploads do not catch up, or orphans stay", new RemoteRules(cluster)::defects);
+            scheduler.runFor(4_000); // the replicas delete their segments
+            await("records are missing from the store", workload::readAll, cluster::defects);
+        }
+    }
+
+    /** When all is healed, no node reports a problem. */
+    private void checkStatus() {
+        await("the status is not clean", SLOW_CHECK_INTERVAL_MS, () -> {
+            List<String> problems = problems();
+            List<String> incidents = problems.stream()
+                    .flatMap(String::lines)
+                    .filter(problem -> problem.contains("tailrace backup clear"))
+                    .toList();
+            if (!incidents.isEmpty() && incidents.stream().allMatch(cluster.storeFaults::explains)) {
+                operator.dismissBackupIncidents();
+            }
+            return problems;
+        });
+    }
+
+    private List<String> problems() {
+        Future<List<String>> problems = status.all();
+        await("the status is not served", () -> problems, List::of);
+        return problems.isComplete() ? problems.result() : List.of();
     }
 
     private void checkHistory() {
@@ -255,12 +352,16 @@ public final class Simulation {
 
     /** Runs until there are no more defects. */
     private void await(String failure, Supplier<List<String>> defects) {
+        await(failure, CHECK_INTERVAL_MS, defects);
+    }
+
+    private void await(String failure, long intervalMs, Supplier<List<String>> defects) {
         long deadlineMs = scheduler.nowMs() + RECOVERY_TIMEOUT_MS;
         while (scheduler.violations().isEmpty() && !defects.get().isEmpty()) {
             if (scheduler.nowMs() > deadlineMs) {
                 scheduler.violation("NO_PROGRESS: " + failure + ": " + defects.get());
             }
-            scheduler.runFor(CHECK_INTERVAL_MS);
+            scheduler.runFor(intervalMs);
         }
     }
 }

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,15 +21,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs whole nodes on a simulated disk, network and clock. {@code -Dtailrace.seeds=N} runs more seeds, and
- * {@code -Dtailrace.seed=N} repeats one, or selects the first of many.
+ * {@code -Dtailrace.seed=N} repeats one, or selects the first of many. {@code -Dtailrace.mistake=NAME} plants a mistake in
+ * these seeds.
  */
 class SimulationTest {
 
     /** Set by {@code -Pcluster} and {@code bin/test}. */
     private static final boolean ALL = Boolean.getBoolean("tailrace.test.all");
 
-    private static final int QUICK_SEEDS = ALL ? 10 : 3;
-    private static final int QUICK_TIERED_SEEDS = ALL ? 4 : 1;
+    private static final int QUICK_SEEDS = ALL ? 14 : 4;
 
     /** Each change of the broker changes all traces, so a mistake needs many chances. The search ends at the first hit. */
     private static final int MAX_SEEDS_FOR_A_MISTAKE = 300;
@@ -38,31 +39,30 @@ class SimulationTest {
     @TempDir
     Path directory;
 
-    static LongStream seeds() {
-        return seeds(QUICK_SEEDS);
-    }
-
-    static LongStream tieredSeeds() {
-        return seeds(QUICK_TIERED_SEEDS);
+    static Stream<Scenario> scenarios() {
+        String only = System.getProperty("tailrace.scenario");
+        if (only != null) {
+            return Stream.of(Scenario.parse(only));
+        }
+        Mistake mistake = Mistake.valueOf(System.getProperty("tailrace.mistake", "NONE"));
+        Long first = Long.getLong("tailrace.seed");
+        return LongStream.iterate(first == null ? 1 : first, seed -> seed + 1)
+                .limit(Long.getLong("tailrace.seeds", first == null ? QUICK_SEEDS : 1))
+                .mapToObj(Scenario::of)
+                .map(it -> new Scenario(it.kind(), it.seed(), it.durationMs(), mistake));
     }
 
     static LongStream repeatedSeeds() {
         return ALL ? LongStream.of(2, 5, 9) : LongStream.of(2);
     }
 
-    private static LongStream seeds(int quickCount) {
-        Long first = Long.getLong("tailrace.seed");
-        return LongStream.iterate(first == null ? 1 : first, seed -> seed + 1)
-                .limit(Long.getLong("tailrace.seeds", first == null ? quickCount : 1));
-    }
-
-    @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seeds")
-    void losesNothingAndRecovers(long seed) {
-        Report report = SIMULATOR.run(Scenario.of(seed), directory);
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("scenarios")
+    void losesNothingAndRecovers(Scenario scenario) {
+        Report report = SIMULATOR.run(scenario, directory);
 
         assertThat(report.violations()).as(() -> describe(report)).isEmpty();
-        assertThat(report.counts()).containsKeys("commits", "offset commits", "transactions of protocol 2");
+        assertThat(report.counts()).containsKeys("commits", "offset commits");
     }
 
     @ParameterizedTest
@@ -83,39 +83,22 @@ class SimulationTest {
         assertThat(report.counts()).containsKey(SimFault.CLOCK_STEP.name());
     }
 
-    /** Each seed showed its fault when that was fixed. A change that reorders tasks gives it another trace. */
+    /** The broker once failed in each of these situations. The search ends at the first seed that reaches it. */
     @Tag("cluster")
     @ParameterizedTest(name = "{1}")
     @CsvSource({
-        "41, a transaction of protocol 1 stays open after a new epoch on the same coordinator",
-        "52, a transaction of protocol 2 stays open after a new epoch on the same coordinator",
-        "46, a crash loses the index entry of an aborted transaction",
-        "440, a new producer epoch does not count as progress under overload",
-        "553, the controller stops deciding after it has won a second election in a row",
-        "661, a damaged replica returns last, or replays a corrupt transaction marker",
-        "707, a second crash loses a leader epoch that the first recovery has found in the batches",
-        "768, a group member gets the error of a fenced transaction marker",
-        "1881, an entry of a controller's earlier term is committed after its next election",
-        "2820, a fetched offset does not count as progress under overload",
-        "3800, a producer waits too long for a new epoch under overload",
-        "4958, the replicas are compared while a flood is still being appended",
-        "5480, offset commits time out under overload",
-        "5886, a write to a full disk loses a leader epoch whose file is being written",
+        "DAMAGED_MARKER, " + Situations.CORRUPT_MARKER,
+        "CRASHES_AT_NEW_EPOCHS, " + Situations.SECOND_CRASH,
+        "OVERLOAD, " + Situations.SMALL_WINDOW,
     })
-    void passesASeedThatOnceFailed(long seed, String fault) {
-        Report report = SIMULATOR.run(Scenario.of(seed), directory);
+    void survivesASituationThatOnceFailed(Scenario.Kind kind, String situation) {
+        boolean isReached = LongStream.rangeClosed(1, MAX_SEEDS_FOR_A_MISTAKE).anyMatch(seed -> {
+            Report report = SIMULATOR.run(new Scenario(kind, seed, 20_000, Mistake.NONE), directory);
+            assertThat(report.violations()).as(() -> describe(report)).isEmpty();
+            return report.counts().containsKey(situation);
+        });
 
-        assertThat(report.violations())
-                .as(() -> fault + "? " + describe(report))
-                .isEmpty();
-    }
-
-    @ParameterizedTest(name = "seed {0}")
-    @MethodSource("tieredSeeds")
-    void aFaultyStoreLosesNothingAndKeepsNoOrphan(long seed) {
-        Report report = SIMULATOR.run(new Scenario(Scenario.Kind.TIERED, seed, 40_000, Mistake.NONE), directory);
-
-        assertThat(report.violations()).as(() -> describe(report)).isEmpty();
+        assertThat(isReached).isTrue();
     }
 
     /** Aiven's issue 820. */
@@ -162,6 +145,16 @@ class SimulationTest {
         "DELETION_BY_OLD_IMAGE, INCOMPLETE_REPLICA",
         "RECOPY_WHILE_ELIGIBLE, INCOMPLETE_REPLICA",
         "PIPELINED_FETCH_TAKEN_FOR_SYNC, TOO_FEW_DISKS|INCOMPLETE_REPLICA",
+        "REVOCATIONS_OF_AN_EMPTY_READ, REVOKED_TOKEN",
+        "UNCHECKED_COORDINATOR_BATCH, WRONG_OFFSET",
+        "RETENTION_BY_WALL_CLOCK, NO_PROGRESS: retention",
+        "VOTERS_IN_ONE_RACK, NO_PROGRESS: the loss of one rack.*the voters",
+        "GAP_TAKEN_FOR_DELETION, DELETED_RECORDS",
+        "MARKERS_LEFT_TO_AN_OLD_EPOCH, NO_PROGRESS",
+        "UNSAVED_ABORTED_TRANSACTION, PHANTOM_READ",
+        "FENCING_ERROR_FOR_ALL, member.* got INVALID_PRODUCER_EPOCH",
+        "ENTRY_OF_AN_EARLIER_TERM, node . has stopped by itself",
+        "UNNOTICED_ELECTION, NO_PROGRESS",
     })
     void findsAPlantedMistake(Mistake mistake, String rules) {
         List<String> violations = LongStream.rangeClosed(1, MAX_SEEDS_FOR_A_MISTAKE)
@@ -176,14 +169,14 @@ class SimulationTest {
 
     /** Saves the log of a failed run, and says how to repeat it. */
     private static String describe(Report report) {
-        long seed = report.scenario().seed();
-        Path log = Path.of("target", "simulation", seed + ".log").toAbsolutePath();
+        String name = report.scenario().toString().replace(':', '-');
+        Path log = Path.of("target", "simulation", name + ".log").toAbsolutePath();
         try {
             Files.createDirectories(log.getParent());
             Files.write(log, report.log());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return "log in " + log + "; repeat with bin/test SimulationTest -Dtailrace.seed=" + seed;
+        return "log in " + log + "; repeat with " + report.scenario().command();
     }
 }

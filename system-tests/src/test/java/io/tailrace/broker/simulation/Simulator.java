@@ -16,7 +16,7 @@ final class Simulator {
     Simulator() {
         ClassLoader loader = new RewritingLoader(
                 List.of(Scenario.class, Scenario.Kind.class, Mistake.class, Report.class),
-                List.of(Probes.class, PlantedMistakes.class));
+                List.of(Probes.class, Situations.class, PlantedMistakes.class));
         try {
             run = loader.loadClass(Simulation.class.getName()).getMethod("run", Scenario.class, Path.class);
         } catch (ReflectiveOperationException e) {
@@ -29,7 +29,9 @@ final class Simulator {
         try {
             return (Report) run.invoke(null, scenario, Files.createTempDirectory(temporary, "simulation"));
         } catch (IOException | ReflectiveOperationException e) {
-            throw new AssertionError(scenario + " has failed", e.getCause() == null ? e : e.getCause());
+            throw new AssertionError(
+                    "the simulation has failed; repeat it with " + scenario.command(),
+                    e.getCause() == null ? e : e.getCause());
         }
     }
 }

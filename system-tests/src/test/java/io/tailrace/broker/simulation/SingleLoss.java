@@ -46,7 +46,7 @@ public final class SingleLoss {
 
     private SingleLoss(Scheduler scheduler, Scenario scenario, Path directory) {
         this.scheduler = scheduler;
-        this.cluster = new SimCluster(scheduler, Plan.of(scenario, scheduler.newRandom()), directory);
+        this.cluster = new SimCluster(scheduler, Plan.of(scenario), directory);
         this.operator = new Operator(cluster);
         this.client = new Client(cluster);
         this.records = new KnownRecords(cluster, EVENTS);

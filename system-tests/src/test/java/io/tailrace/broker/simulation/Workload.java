@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
@@ -19,7 +20,14 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 /** The scripted clients of a simulation, and their history. */
 final class Workload {
 
+    static final int KEYS = 20;
+
+    /** Below a day, after which a log forgets a producer whose batches have such timestamps. */
+    private static final long MAX_AGE_MS = 20 * 3_600_000;
+
     private final SimCluster cluster;
+    private final List<CheckingClient> activities = new ArrayList<>();
+    private final Map<TopicPartition, NavigableMap<Long, Long>> consumed = new HashMap<>();
     private final List<Operation> history = new ArrayList<>();
     private final Map<TopicPartition, Long> acknowledgedEnds = new HashMap<>();
     private final Map<String, Long> lastSuccessMs = new TreeMap<>();
@@ -36,8 +44,23 @@ final class Workload {
         for (TopicPartition partition : Plan.partitions(Plan.EVENTS)) {
             clients.add(new IdempotentProducer(this, new Client(cluster), partition).run());
         }
-        clients.add(new TransactionalProducer(this, new Client(cluster), true).run());
-        clients.add(new TransactionalProducer(this, new Client(cluster), false).run());
+        for (Feature feature : cluster.plan.features()) {
+            switch (feature) {
+                case TRANSACTIONS -> {
+                    clients.add(new TransactionalProducer(this, new Client(cluster), true).run());
+                    clients.add(new TransactionalProducer(this, new Client(cluster), false).run());
+                }
+                case COMPACTION -> activities.add(new KeyedWriter(this, new Client(cluster), Plan.TABLE));
+                case KEY_INDEX -> activities.add(new KeyReader(this, new Client(cluster)));
+                case SHARE_GROUPS -> activities.add(new ShareMember(this, cluster));
+                case SCHEMAS -> activities.add(new SchemaClient(this, new Client(cluster)));
+                case REVOCATIONS -> activities.add(new Revoker(this, new Client(cluster)));
+                case IDLE_GROUPS -> activities.add(new IdleGroups(this, new Client(cluster)));
+                default -> {}
+            }
+        }
+        activities.add(new KeyedWriter(this, new Client(cluster), Plan.EXPIRING));
+        activities.forEach(activity -> clients.add(activity.run()));
         clients.add(new GroupMember(this, new Client(cluster)).run());
         clients.add(new GroupMember(this, new Client(cluster)).run());
         Client client = new Client(cluster);
@@ -82,6 +105,10 @@ final class Workload {
         return Future.all(clients);
     }
 
+    List<CheckingClient> activities() {
+        return activities;
+    }
+
     /** Reads all partitions to their high watermarks, which open transactions prevent. */
     Future<?> readAll() {
         return Future.all(Plan.partitions(Plan.EVENTS).stream()
@@ -121,15 +148,41 @@ final class Workload {
         return ++lastValue;
     }
 
+    int maxBatchRecords() {
+        return cluster.plan.sizes().maxBatchRecords();
+    }
+
     /** Returns a record of a random size that begins with the value. */
     SimpleRecord record(long value, SplittableRandom random) {
-        ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES + random.nextInt(random.nextInt(10) == 0 ? 3_000 : 100));
-        return new SimpleRecord(
-                cluster.scheduler.wallClockMs(), bytes.putLong(value).array());
+        int maxBytes = random.nextInt(10) == 0 ? cluster.plan.sizes().maxRecordBytes() : 100;
+        ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES + random.nextInt(maxBytes));
+        return new SimpleRecord(timestampMs(random), keyOf(value), bytes.putLong(0, value));
+    }
+
+    static ByteBuffer keyOf(long value) {
+        return ByteBuffer.wrap(new byte[] {(byte) (value % KEYS)});
+    }
+
+    long timestampMs(SplittableRandom random) {
+        long nowMs = cluster.scheduler.wallClockMs();
+        if (!cluster.plan.has(Feature.SKEWED_TIMESTAMPS)) {
+            return nowMs;
+        }
+        return random.nextInt(20) == 0
+                ? nowMs + random.nextLong(Plan.CLOCK_STEP_MS / 2)
+                : nowMs - random.nextLong(MAX_AGE_MS);
     }
 
     void add(Operation operation) {
         history.add(operation);
+        if (operation instanceof Operation.Poll poll) {
+            poll.seen().forEach(it -> consumed(it.partition()).put(it.offset(), it.value()));
+        }
+    }
+
+    /** Returns the values that consumers have read, by their offsets. */
+    NavigableMap<Long, Long> consumed(TopicPartition partition) {
+        return consumed.computeIfAbsent(partition, first -> new TreeMap<>());
     }
 
     List<Operation> history() {

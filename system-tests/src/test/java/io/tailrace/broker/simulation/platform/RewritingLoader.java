@@ -21,22 +21,31 @@ import org.objectweb.asm.Type;
 
 /**
  * Loads a copy of Tailrace's classes for the simulation, so production code needs no switch for it. It redirects calls
- * to the methods that are marked with {@link Replaces}. Hash tables keep their insertion order, because the order of
+ * to the methods that are marked with {@link Replaces} or {@link Alters}, and enables assertions. Hash tables keep their insertion order, because the order of
  * identity hashes differs from run to run.
  */
 public final class RewritingLoader extends ClassLoader {
 
     private static final String STAND_INS = Type.getInternalName(StandIns.class);
 
+    private static final String BLOCKING_TASKS = Type.getInternalName(BlockingTasks.class);
+
     private static final Map<String, String> SUBCLASSES = Map.of(
             "java/util/HashMap", "java/util/LinkedHashMap",
             "java/util/HashSet", "java/util/LinkedHashSet",
+            "java/lang/AssertionError", Type.getInternalName(StandIns.FailedAssertion.class),
+            "java/util/concurrent/ThreadPoolExecutor", Type.getInternalName(BlockingTasks.Pool.class),
+            "java/util/concurrent/ScheduledThreadPoolExecutor", Type.getInternalName(BlockingTasks.Pool.class),
             "java/security/SecureRandom", Type.getInternalName(StandIns.SeededRandom.class));
 
     /** @param descriptor includes the receiver */
     private record Call(String caller, String owner, String name, String descriptor) {}
 
+    /** @param callee as {@link Alters#value} */
+    private record Alteration(String caller, String callee, boolean lastArgument) {}
+
     private final Set<String> shared;
+    private final Map<Alteration, Method> alterations = new HashMap<>();
 
     /** The class that has the replacement for each call. */
     private final Map<Call, String> replacements = new HashMap<>();
@@ -48,10 +57,26 @@ public final class RewritingLoader extends ClassLoader {
     public RewritingLoader(List<Class<?>> shared, List<Class<?>> hooks) {
         super(RewritingLoader.class.getClassLoader());
         this.shared = shared.stream().map(Class::getName).collect(Collectors.toSet());
-        Stream.concat(Stream.of(StandIns.class), hooks.stream())
+        setDefaultAssertionStatus(true);
+        Stream.concat(Stream.of(StandIns.class, BlockingTasks.class), hooks.stream())
                 .flatMap(type -> Stream.of(type.getMethods()))
-                .filter(method -> method.isAnnotationPresent(Replaces.class))
-                .forEach(this::addReplacement);
+                .forEach(method -> {
+                    if (method.isAnnotationPresent(Replaces.class)) {
+                        addReplacement(method);
+                    } else if (method.isAnnotationPresent(Alters.class)) {
+                        addAlteration(method);
+                    }
+                });
+    }
+
+    private void addAlteration(Method method) {
+        Alters alters = method.getAnnotation(Alters.class);
+        for (String caller : alters.in()) {
+            Alteration alteration = new Alteration(caller, alters.value(), alters.lastArgument());
+            if (alterations.put(alteration, method) != null) {
+                throw new IllegalArgumentException(alteration + " is declared twice");
+            }
+        }
     }
 
     private void addReplacement(Method method) {
@@ -84,7 +109,9 @@ public final class RewritingLoader extends ClassLoader {
                 throw new ClassNotFoundException(name);
             }
             byte[] original = file.readAllBytes();
-            byte[] code = path.startsWith(STAND_INS) ? original : rewrite(new ClassReader(original));
+            byte[] code = path.startsWith(STAND_INS) || path.startsWith(BLOCKING_TASKS)
+                    ? original
+                    : rewrite(new ClassReader(original));
             return defineClass(name, code, 0, code.length);
         } catch (IOException e) {
             throw new ClassNotFoundException(name, e);
@@ -92,7 +119,7 @@ public final class RewritingLoader extends ClassLoader {
     }
 
     private byte[] rewrite(ClassReader reader) {
-        String className = reader.getClassName().substring(reader.getClassName().lastIndexOf('/') + 1);
+        String className = withoutPackage(reader.getClassName());
         ClassWriter writer = new ClassWriter(0);
         reader.accept(
                 new ClassVisitor(Opcodes.ASM9, writer) {
@@ -107,6 +134,10 @@ public final class RewritingLoader extends ClassLoader {
                 },
                 0);
         return writer.toByteArray();
+    }
+
+    private static String withoutPackage(String internalName) {
+        return internalName.substring(internalName.lastIndexOf('/') + 1);
     }
 
     private final class Redirects extends MethodVisitor {
@@ -128,12 +159,28 @@ public final class RewritingLoader extends ClassLoader {
 
         @Override
         public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
+            String callee = withoutPackage(owner) + '.' + name;
+            alter(callee, true);
             Handle replacement = replacement(opcode == Opcodes.INVOKESTATIC, owner, name, descriptor);
             if (replacement != null) {
                 super.visitMethodInsn(Opcodes.INVOKESTATIC, replacement.getOwner(), name, replacement.getDesc(), false);
             } else {
                 super.visitMethodInsn(
                         opcode, name.equals("<init>") ? instantiated(owner) : owner, name, descriptor, isInterface);
+            }
+            alter(callee, false);
+        }
+
+        /** Passes the top of the stack through the call's alteration, if it has one. */
+        private void alter(String callee, boolean lastArgument) {
+            for (String caller : callers) {
+                Method hook = alterations.get(new Alteration(caller, callee, lastArgument));
+                if (hook != null) {
+                    String hooks = Type.getInternalName(hook.getDeclaringClass());
+                    super.visitMethodInsn(
+                            Opcodes.INVOKESTATIC, hooks, hook.getName(), Type.getMethodDescriptor(hook), false);
+                    return;
+                }
             }
         }
 

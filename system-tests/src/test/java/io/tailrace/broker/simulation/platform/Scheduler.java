@@ -6,8 +6,10 @@ import io.vertx.core.Promise;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -36,6 +38,9 @@ public final class Scheduler implements AutoCloseable {
                     : Long.compare(atNanos, other.atNanos);
         }
     }
+
+    /** The tasks that have started and not ended. */
+    final Set<BlockingTasks.Task> blockingTasks = new LinkedHashSet<>();
 
     private final Thread owner = Thread.currentThread();
     private final PriorityQueue<Event> events = new PriorityQueue<>();
@@ -106,7 +111,7 @@ public final class Scheduler implements AutoCloseable {
     }
 
     public void afterNanos(long delayNanos, Runnable action) {
-        if (!Thread.currentThread().equals(owner)) {
+        if (!Thread.currentThread().equals(owner) && !(Thread.currentThread() instanceof BlockingTasks.Task)) {
             violation("a real thread took part: " + Thread.currentThread().getName());
         } else if (current == null || !current.isHung()) {
             events.add(new Event(nowNanos + Math.clamp(delayNanos, 0, Long.MAX_VALUE / 2), sequence++, action));
@@ -174,7 +179,11 @@ public final class Scheduler implements AutoCloseable {
                 .limit(12)
                 .map(frame -> "\n    at " + frame)
                 .collect(Collectors.joining());
-        violation(description + ": " + cause + stack);
+        if (cause.getCause() == null) {
+            violation(description + ": " + cause + stack);
+        } else {
+            violation(description + ": " + cause, cause.getCause());
+        }
     }
 
     public List<String> violations() {
@@ -183,6 +192,7 @@ public final class Scheduler implements AutoCloseable {
 
     @Override
     public void close() {
+        BlockingTasks.Task.abandonAll(this);
         events.clear();
     }
 }

@@ -15,11 +15,19 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** An object store in memory, for all nodes. It can hang, and lose, delay, repeat and damage requests. */
+/** An object store in memory, for all nodes. It can be slow or away, lose, delay, repeat and damage requests, and lose or damage objects. */
 public final class SimStore implements ObjectStore {
     private static final long TIMEOUT_MS = 2_000;
     private static final int MAX_LATENCY_MS = 50;
     private static final int MAX_DELAY_MS = 20_000;
+
+    /** How the store treats all requests. */
+    public enum State {
+        UP,
+        SLOW,
+        HANGING,
+        REFUSING
+    }
 
     private enum Fault {
         NONE,
@@ -31,12 +39,14 @@ public final class SimStore implements ObjectStore {
     }
 
     private final Scheduler scheduler;
+    private final String title;
     private final NavigableMap<String, byte[]> objects = new TreeMap<>();
     private final Map<String, byte[]> written = new HashMap<>();
     private int faultPercent;
-    private boolean hangs;
+    private State state = State.UP;
 
-    public SimStore(Scheduler scheduler) {
+    public SimStore(Scheduler scheduler, String title) {
+        this.title = title;
         this.scheduler = scheduler;
     }
 
@@ -44,8 +54,35 @@ public final class SimStore implements ObjectStore {
         faultPercent = percent;
     }
 
-    public void setHangs(boolean now) {
-        hangs = now;
+    public void setState(State newState) {
+        state = newState;
+    }
+
+    public void flipBit(String name, SplittableRandom random) {
+        byte[] bytes = objects.get(name).clone();
+        bytes[random.nextInt(bytes.length)] ^= (byte) (1 << random.nextInt(8));
+        objects.put(name, bytes);
+    }
+
+    public void remove(String name) {
+        objects.remove(name);
+    }
+
+    /** Returns true if the object exists with the bytes that a node has sent. */
+    public boolean isIntact(String name) {
+        return Arrays.equals(objects.get(name), written.get(name));
+    }
+
+    /** Brings an object back, as an operator does from the bucket's versions. */
+    public void restore(String name) {
+        objects.put(name, written.get(name));
+    }
+
+    /** Removes all objects. Returns the action that brings them back. */
+    public Runnable empty() {
+        Map<String, byte[]> versions = new TreeMap<>(objects);
+        objects.clear();
+        return () -> versions.forEach(objects::putIfAbsent);
     }
 
     /** Returns the names of all objects. */
@@ -93,7 +130,7 @@ public final class SimStore implements ObjectStore {
     @Override
     public void list(String folder, Consumer<String> leaves) throws IOException {
         request(nextFault(), () -> {});
-        String prefix = folder + "/";
+        String prefix = folder.isEmpty() ? "" : folder + "/";
         objects.subMap(prefix, prefix + Character.MAX_VALUE).keySet().stream()
                 .map(name -> name.substring(prefix.length()).replaceFirst("/.*", ""))
                 .distinct()
@@ -108,8 +145,13 @@ public final class SimStore implements ObjectStore {
     @Override
     public void close() {}
 
+    @Override
+    public String toString() {
+        return title;
+    }
+
     private Fault nextFault() {
-        if (hangs) {
+        if (state == State.HANGING) {
             return Fault.LOST_REQUEST;
         }
         SplittableRandom noise = scheduler.noise();
@@ -117,8 +159,16 @@ public final class SimStore implements ObjectStore {
     }
 
     private void request(Fault fault, Runnable effect) throws IOException {
+        if (scheduler.current() == null) {
+            effect.run(); // the checker's request
+            return;
+        }
         if (scheduler.current().isHung()) {
             throw new IOException("the thread never gets here");
+        }
+        if (state == State.REFUSING) {
+            scheduler.spend(TimeUnit.MILLISECONDS.toNanos(MAX_LATENCY_MS));
+            throw new IOException("the store refuses connections");
         }
         if (fault != Fault.LOST_REQUEST && fault != Fault.DELAYED) {
             effect.run();
@@ -128,7 +178,7 @@ public final class SimStore implements ObjectStore {
         }
         boolean timesOut = fault == Fault.LOST_REQUEST || fault == Fault.LOST_RESPONSE || fault == Fault.DELAYED;
         scheduler.spend(TimeUnit.MILLISECONDS.toNanos(
-                timesOut ? TIMEOUT_MS : scheduler.noise().nextInt(MAX_LATENCY_MS)));
+                timesOut ? TIMEOUT_MS : scheduler.noise().nextLong(state == State.SLOW ? TIMEOUT_MS : MAX_LATENCY_MS)));
         if (timesOut) {
             throw new IOException("the store did not respond: " + fault);
         }

@@ -74,7 +74,7 @@ public final class SimThread {
         scheduler.spend(1 + noise.nextInt(noise.nextInt(PREEMPTION_ODDS) == 0 ? MAX_PREEMPTION_NANOS : MAX_TASK_NANOS));
         try {
             scheduler.runAs(this, task);
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | AssertionError e) {
             if (!isHung) {
                 scheduler.violation("uncaught exception on node " + process.host(), e);
             }

@@ -7,8 +7,11 @@ import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.ThreadingModel;
+import io.vertx.core.internal.ContextBuilder;
 import io.vertx.core.internal.FutureInternal;
 import java.security.SecureRandom;
+import java.security.spec.InvalidKeySpecException;
+import java.security.spec.KeySpec;
 import java.time.Instant;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
@@ -17,7 +20,9 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
@@ -26,6 +31,9 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import javax.crypto.SecretKey;
+import javax.crypto.SecretKeyFactory;
+import javax.crypto.spec.PBEKeySpec;
 import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -69,6 +77,11 @@ public final class StandIns {
     @Replaces(DeploymentOptions.class)
     public static DeploymentOptions setThreadingModel(DeploymentOptions options, ThreadingModel ignored) {
         return options;
+    }
+
+    @Replaces(ContextBuilder.class)
+    public static ContextBuilder withThreadingModel(ContextBuilder builder, ThreadingModel ignored) {
+        return builder;
     }
 
     @Replaces(Workers.class)
@@ -119,6 +132,46 @@ public final class StandIns {
     @Replaces(ThreadLocalRandom.class)
     public static long nextLong(ThreadLocalRandom ignored) {
         return randomLong();
+    }
+
+    @Replaces(ThreadLocalRandom.class)
+    public static long nextLong(ThreadLocalRandom ignored, long origin, long bound) {
+        return Scheduler.active().noise().nextLong(origin, bound);
+    }
+
+    @Replaces(Collections.class)
+    public static void shuffle(List<?> list, Random random) {
+        Collections.shuffle(
+                list, random instanceof ThreadLocalRandom ? Scheduler.active().noise() : random);
+    }
+
+    /** PBKDF2 is slow on purpose, and each start of a node derives keys. */
+    @Replaces(SecretKeyFactory.class)
+    public static SecretKey generateSecret(SecretKeyFactory factory, KeySpec spec) throws InvalidKeySpecException {
+        return factory.generateSecret(
+                spec instanceof PBEKeySpec it
+                        ? new PBEKeySpec(it.getPassword(), it.getSalt(), 1, it.getKeyLength())
+                        : spec);
+    }
+
+    /** Replaces {@link AssertionError}. It reports itself, because a future could hide it. */
+    public static final class FailedAssertion extends AssertionError {
+
+        public FailedAssertion() {
+            this("an assertion has failed");
+        }
+
+        public FailedAssertion(Object message) {
+            this(String.valueOf(message), message instanceof Throwable cause ? cause : null);
+        }
+
+        public FailedAssertion(String message, Throwable cause) {
+            super(message, cause);
+            Scheduler scheduler = Scheduler.active();
+            if (scheduler.current() == null || !scheduler.current().isHung()) {
+                scheduler.violation("BROKEN_INVARIANT", this);
+            }
+        }
     }
 
     private static long randomLong() {

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.simulation;
+
+import io.tailrace.broker.backup.format.PartitionCopy;
+import io.tailrace.broker.backup.format.RestorePoint;
+import io.tailrace.broker.backup.format.RestoredBatches;
+import io.tailrace.broker.store.Secrets;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.metadata.TopicImage;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+
+/** The state that background work must reach once the faults and the clients have ended. Each method lists the defects. */
+record EndRules(SimCluster cluster) {
+
+    /** The retained records, the active segment, and the one segment that retention may leave. */
+    private static final int MAX_SMALL_LOG_BYTES = 3 * Plan.SMALL_SEGMENT_BYTES;
+
+    /** Retention and compaction keep their topics small, on each replica and in the remote store. */
+    List<String> oversizedLogs() {
+        List<String> defects = new ArrayList<>();
+        ClusterImage image = cluster.image();
+        for (String name : List.of(Plan.EXPIRING, Plan.TABLE)) {
+            image.topic(name).ifPresent(topic -> {
+                for (int id : topic.partitions().getFirst().replicas()) {
+                    Host host = cluster.host(id).orElseThrow();
+                    long bytes = ReplicaFiles.segments(host, new TopicPartition(name, 0)).stream()
+                            .mapToLong(host.disk()::size)
+                            .sum();
+                    if (bytes > MAX_SMALL_LOG_BYTES) {
+                        defects.add(name + " has " + bytes + " bytes on node " + id);
+                    }
+                }
+                RemoteLog remote = image.remote().log(topic.id(), 0);
+                if (remote != null && remote.bytes() > MAX_SMALL_LOG_BYTES) {
+                    defects.add(name + " has " + remote.bytes() + " bytes in the remote store");
+                }
+            });
+        }
+        return defects;
+    }
+
+    /** With nodes in three racks, no rack has most of the voters, or most of the replicas that the controller has placed. */
+    List<String> crowdedRacks() {
+        Plan plan = cluster.plan;
+        if (!plan.has(Feature.RACKS)
+                || racks(cluster.hosts().stream().map(Host::id).toList()) < 3) {
+            return List.of();
+        }
+        List<String> defects = new ArrayList<>();
+        List<Integer> voters = cluster.quorum.voterIds();
+        if (racks(voters) < 3) {
+            defects.add("the voters are " + voters);
+        }
+        // The controller spreads replicas once for each layout of nodes. Neither an operator's move is undone, nor one
+        // that lets a node stop while another is down.
+        if (plan.faults().stream().noneMatch(fault -> fault == SimFault.REASSIGNMENT || fault.stopsNodes())) {
+            cluster.image().topics().forEach((name, topic) -> topic.partitions().stream()
+                    .filter(it ->
+                            racks(it.replicas()) < Math.min(3, it.replicas().size()))
+                    .forEach(it -> defects.add(name + " has " + it)));
+        }
+        return defects;
+    }
+
+    private long racks(List<Integer> nodes) {
+        return nodes.stream().map(cluster.plan::rackOf).distinct().count();
+    }
+
+    /** The newest point of the backup is whole, and has each record at its offset. */
+    List<String> gapsInBackup(Workload workload) {
+        if (!cluster.plan.has(Feature.BACKUP)) {
+            return List.of();
+        }
+        try {
+            RestorePoint point = newestPoint();
+            if (point.catalog().isPartial()) {
+                return List.of("the newest point is partial: " + point.catalog().lag());
+            }
+            List<String> defects = new ArrayList<>();
+            for (TopicPartition partition : Plan.partitions(Plan.EVENTS)) {
+                Map<Long, Long> restored = restore(point, partition);
+                workload.consumed(partition).entrySet().stream()
+                        .filter(record -> !record.getValue().equals(restored.get(record.getKey())))
+                        .limit(1)
+                        .forEach(record -> defects.add(partition + " lacks offset " + record.getKey()));
+            }
+            return defects;
+        } catch (IOException unreadable) {
+            return List.of(unreadable.toString());
+        }
+    }
+
+    Optional<PartitionCopy> newestBackupOf(TopicPartition partition) throws IOException {
+        return Optional.ofNullable(copyIn(newestPoint(), partition));
+    }
+
+    private RestorePoint newestPoint() throws IOException {
+        return RestorePoint.find(
+                cluster.backupStore,
+                Secrets.of(Optional.of(Plan.SECRET)),
+                Optional.empty(),
+                Long.MAX_VALUE,
+                skipped -> {});
+    }
+
+    private PartitionCopy copyIn(RestorePoint point, TopicPartition partition) {
+        TopicImage topic = cluster.image().topic(partition.topic()).orElseThrow();
+        return point.catalog().copies().get(PartitionKey.of(topic, partition.partition()));
+    }
+
+    private Map<Long, Long> restore(RestorePoint point, TopicPartition partition) throws IOException {
+        PartitionCopy copy = copyIn(point, partition);
+        Map<Long, Long> values = new HashMap<>();
+        if (copy != null) {
+            RestoredBatches.read(point.folder(), copy, bytes -> MemoryRecords.readableRecords(bytes)
+                    .batches()
+                    .forEach(batch -> {
+                        if (!batch.isControlBatch()) {
+                            batch.forEach(
+                                    it -> values.put(it.offset(), it.value().getLong()));
+                        }
+                    }));
+        }
+        return values;
+    }
+}

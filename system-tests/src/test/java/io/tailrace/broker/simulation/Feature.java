@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.simulation;
+
+/** What a simulated cluster and its clients may use, besides idempotent producers, consumer groups and retention. */
+enum Feature {
+    RACKS,
+    /** The topics want their leaders in one rack. */
+    LEADER_RACKS,
+    TRANSACTIONS,
+    /** A compacted topic, and small segments in the coordinators' topics. */
+    COMPACTION,
+    TIERING,
+    /** {@code remote.storage.secret}. */
+    ENCRYPTED_TIERING,
+    BACKUP,
+    KEY_INDEX,
+    SHARE_GROUPS,
+    SCHEMAS,
+    REVOCATIONS,
+    /** Groups that commit once, so that their offsets must survive in the log. */
+    IDLE_GROUPS,
+    /** Records have timestamps of the past and of the future. */
+    SKEWED_TIMESTAMPS
+}

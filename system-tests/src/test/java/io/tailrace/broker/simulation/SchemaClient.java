@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.simulation;
+
+import io.tailrace.schemas.registry.RegistryException;
+import io.tailrace.schemas.registry.RegistryRequest;
+import io.tailrace.schemas.registry.RegistryResponse;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.errors.DisconnectException;
+
+/** Registers schemas at any node. Every node must serve each under its id, or fail with an error that clients retry. */
+final class SchemaClient implements CheckingClient {
+
+    private static final String ACTIVITY = "schema registrations";
+    private static final int NOT_FOUND = 404;
+
+    private record Registered(int id, String schema) {}
+
+    private final Workload workload;
+    private final Client client;
+    private final List<Registered> registered = new ArrayList<>();
+
+    SchemaClient(Workload workload, Client client) {
+        this.workload = workload;
+        this.client = client;
+        workload.expect(ACTIVITY);
+    }
+
+    @Override
+    public Future<?> run() {
+        return client.repeat(
+                workload::isRunning,
+                () -> registered.isEmpty() || client.random.nextInt(5) == 0
+                        ? register(workload.newValue())
+                        : check(client.anyHost(), client.pick(registered)));
+    }
+
+    private Future<?> register(long value) {
+        String schema = "{\"type\":\"fixed\",\"name\":\"n" + value + "\",\"size\":" + value + "}";
+        String body = JsonObject.of("schema", schema).encode();
+        return ask(client.anyHost(), "POST", List.of("subjects", "s" + value, "versions"), body)
+                .onSuccess(response -> {
+                    if (response.isOk()) {
+                        registered.add(new Registered(new JsonObject(response.body()).getInteger("id"), schema));
+                        workload.onSuccess(ACTIVITY);
+                    }
+                });
+    }
+
+    private Future<?> check(Host host, Registered expected) {
+        return ask(host, "GET", List.of("schemas", "ids", Integer.toString(expected.id)), "")
+                .compose(response -> {
+                    if (!response.isOk() && response.status() != NOT_FOUND) {
+                        return Future.failedFuture(DisconnectException.INSTANCE);
+                    }
+                    if (!expected.schema.equals(new JsonObject(response.body()).getString("schema"))) {
+                        workload.scheduler()
+                                .violation("WRONG_SCHEMA: node " + host.id() + " has " + response + " for " + expected);
+                    }
+                    return Future.succeededFuture();
+                });
+    }
+
+    private Future<RegistryResponse> ask(Host host, String method, List<String> path, String body) {
+        RegistryRequest request = new RegistryRequest(method, path, Map.of(), body, true);
+        return host.node().call(node -> node.parts()
+                .schemas()
+                .answer(request, SimNode.VISITOR)
+                .recover(failure -> failure instanceof RegistryException it
+                        ? Future.succeededFuture(it.response())
+                        : Future.failedFuture(failure)));
+    }
+
+    @Override
+    public Future<?> verify() {
+        return client.untilEachSucceeds(
+                client.hosts(), host -> client.untilEachSucceeds(registered, it -> check(host, it)));
+    }
+}
