@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 final class StreamsConformanceIT {
 
-    private static final Path SUITE = Path.of("..", "websocket-gateway", "streams", "src", "test", "js")
+    static final Path SUITE = Path.of("..", "websocket-gateway", "streams", "src", "test", "js")
             .toAbsolutePath()
             .normalize();
     private static final int TESTS = 250;
