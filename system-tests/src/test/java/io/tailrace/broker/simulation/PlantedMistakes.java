@@ -277,9 +277,9 @@ public final class PlantedMistakes {
         return planted == Mistake.GAP_TAKEN_FOR_DELETION || isRestoring;
     }
 
-    @Alters(value = "LeaderReplica.lowWatermark", in = "TieredLogs")
-    public static long lowestStartOfFollowers(long offset) {
-        return planted == Mistake.GAP_TAKEN_FOR_DELETION ? -1 : offset;
+    @Alters("LogHoles.hasFullerPeer")
+    public static boolean hasFullerPeer(boolean hasOne) {
+        return planted != Mistake.GAP_TAKEN_FOR_DELETION && hasOne;
     }
 
     @Replaces(value = Map.class, in = "Endings.serve")
