@@ -14,6 +14,9 @@ import java.util.Random;
  */
 abstract class Activity {
 
+    /** The handshakes and logins of a new client cost more CPU than its records. */
+    private static final int MEAN_LIFE_MS = 90_000;
+
     final SecuredCluster cluster;
     final Referee referee;
     final History history;
@@ -51,14 +54,18 @@ abstract class Activity {
         return seeds.nextLong();
     }
 
+    final String anyRack() {
+        return cluster.rack(1 + seeds.nextInt(cluster.members().size()));
+    }
+
     final void startWriter(ClientLoop loop) {
         writers.add(loop);
-        loop.start();
+        loop.start(MEAN_LIFE_MS);
     }
 
     final void startReader(ClientLoop loop) {
         readers.add(loop);
-        loop.start();
+        loop.start(MEAN_LIFE_MS);
     }
 
     /** Returns a loop that repeats a task, with a pause before each attempt. */

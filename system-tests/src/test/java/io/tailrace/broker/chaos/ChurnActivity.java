@@ -36,7 +36,7 @@ final class ChurnActivity extends Activity {
 
     @Override
     void begin() {
-        startWriter(repeating("churn", 5_000, this::live));
+        startWriter(repeating("churn", 10_000, this::live));
     }
 
     private void live(Random random) throws Exception {

@@ -13,15 +13,15 @@ import java.util.concurrent.TimeUnit;
  */
 abstract class ClientLoop implements AutoCloseable {
 
-    /** Mean time between two deaths of a client object. */
-    private static final int LIFE_MS = 30_000;
-
     final History history;
     final Random random;
     private final Map<String, Object> settings = new HashMap<>();
     private final CountDownLatch ended = new CountDownLatch(1);
     private final Thread thread;
     private volatile boolean wanted = true;
+
+    /** Mean time between two deaths of a client object. */
+    private int meanLifeMs = 30_000;
 
     ClientLoop(String name, History history, long seed) {
         this.history = history;
@@ -42,6 +42,11 @@ abstract class ClientLoop implements AutoCloseable {
         return config;
     }
 
+    void start(int meanLifeMs) {
+        this.meanLifeMs = meanLifeMs;
+        start();
+    }
+
     void start() {
         thread.setDaemon(true);
         thread.start();
@@ -56,7 +61,7 @@ abstract class ClientLoop implements AutoCloseable {
 
     private void run() {
         while (wanted) {
-            long lifeMs = (long) (-Math.log(1 - random.nextDouble()) * LIFE_MS) + 1_000;
+            long lifeMs = (long) (-Math.log(1 - random.nextDouble()) * meanLifeMs) + 1_000;
             try {
                 live(history.nowMs() + lifeMs);
             } catch (Exception e) {

@@ -5,6 +5,7 @@ import io.tailrace.broker.chaos.Anomaly.Kind;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
@@ -80,6 +81,19 @@ record ClusterStatus(SecuredCluster cluster) {
     List<String> backupProblems(int node) throws IOException, InterruptedException {
         String problems = new JsonObject(cluster.get(node, "/v1/admin/backup")).getString("problem");
         return problems == null ? List.of() : problems.lines().toList();
+    }
+
+    /** Waits until the backup has everything that was written before this call. The next point may have begun earlier. */
+    void awaitBackupPoint() throws InterruptedException {
+        Set<Long> points = new HashSet<>();
+        cluster.referee.await("the backup has two new points", () -> {
+            JsonObject backup = new JsonObject(cluster.get(cluster.running().getFirst(), "/v1/admin/backup"));
+            if (backup.getString("problem") == null
+                    || backup.getString("problem").lines().allMatch(it -> it.endsWith("backup clear"))) {
+                points.add(backup.getLong("pointMs"));
+            }
+            return points.size() > 2 ? "" : "it has seen " + points + "; " + backup.getString("problem");
+        });
     }
 
     /** Returns the metrics which say that the loss of a rack would stop writes. */

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
  */
 record EverythingOptions(long seed, long seconds, int times, String faults, String earlier, boolean soak, int rate) {
 
-    private static final int DEFAULT_RATE = 10;
+    private static final int DEFAULT_RATE = 5;
 
     static EverythingOptions fromProperties() {
         boolean soak = Boolean.getBoolean("tailrace.chaos.soak");

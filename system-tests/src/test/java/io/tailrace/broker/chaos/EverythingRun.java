@@ -4,7 +4,6 @@ package io.tailrace.broker.chaos;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tailrace.broker.NodeJvm;
-import io.tailrace.broker.access.Certificates;
 import io.tailrace.broker.chaos.Anomaly.Kind;
 import io.tailrace.broker.command.Commands;
 import io.tailrace.support.Command;
@@ -78,6 +77,8 @@ final class EverythingRun {
                 new ShareActivity(cluster, options),
                 new SchemaActivity(cluster, options),
                 new PageActivity(cluster, options),
+                new ZoneActivity(cluster, options),
+                new StreamActivity(cluster, options),
                 new ChurnActivity(cluster, options));
     }
 
@@ -142,7 +143,7 @@ final class EverythingRun {
         racks.add("c");
         referee.say("seed " + options.seed() + ", racks " + racks + ", encrypted objects: "
                 + settings.containsKey("remote.storage.secret"));
-        Path keystore = new Certificates(dir).identity("node");
+        Path keystore = SecuredCluster.createKeystore(dir);
         List<Activity> activities;
         Map<String, Object> original;
         try (SecuredCluster cluster =

@@ -24,6 +24,8 @@ final class Levels {
 
     static final int MIN_SAMPLES = 6;
 
+    private static final String METADATA = "__cluster_metadata";
+
     enum Gauge {
         HEAP_KB(4_096, 0),
         /** Netty allocates chunks of 4 MiB. */
@@ -32,6 +34,8 @@ final class Levels {
         FILES(20, 0),
         /** Faults slow the producers, so the retained bytes vary. A linear growth from zero would be 67 %. */
         DISK_KB(2_048, 25),
+        /** The metadata log is purged in segments of 4 MiB, which a soak may not even fill. */
+        METADATA_KB(4_096, 0),
         TIERED_KB(1_024, 25),
         BACKUP_KB(1_024, 25),
         OBJECTS(50, 25);
@@ -84,6 +88,13 @@ final class Levels {
                                         bytes(cluster.processes.data(node).toFile()))
                                 .sum()
                         / 1_024);
+        sample.put(
+                Gauge.METADATA_KB,
+                bytes(cluster.processes
+                                .data(NodeFaults.WITNESS)
+                                .resolve(METADATA)
+                                .toFile())
+                        / 1_024);
         sample.put(Gauge.TIERED_KB, tiered.stream().mapToLong(it -> it).sum() / 1_024);
         sample.put(Gauge.BACKUP_KB, backup.stream().mapToLong(it -> it).sum() / 1_024);
         sample.put(Gauge.OBJECTS, (long) tiered.size() + backup.size());
@@ -99,12 +110,16 @@ final class Levels {
         return Long.parseLong(found.group(1));
     }
 
-    /** Unlike {@link Files#walk}, this tolerates files that vanish meanwhile. */
+    /** Tolerates files that vanish meanwhile. Leaves out the metadata log, and journals, whose fixed size would widen the slack. */
     private static long bytes(File file) {
         File[] children = file.listFiles();
         return children == null
                 ? file.length()
-                : Arrays.stream(children).mapToLong(Levels::bytes).sum();
+                : Arrays.stream(children)
+                        .filter(it -> !it.getName().endsWith(".journal")
+                                && !it.getName().equals(METADATA))
+                        .mapToLong(Levels::bytes)
+                        .sum();
     }
 
     /** Returns a line for each gauge that has grown. */
@@ -136,7 +151,7 @@ final class Levels {
     public String toString() {
         return Stream.<Collection<?>>concat(
                         Stream.of(List.of(Gauge.values())), samples.stream().map(Map::values))
-                .map(row -> row.stream().map("%11s"::formatted).collect(Collectors.joining()))
+                .map(row -> row.stream().map("%12s"::formatted).collect(Collectors.joining()))
                 .collect(Collectors.joining("\n"));
     }
 }

@@ -34,14 +34,17 @@ final class LogActivity extends Activity {
     private static final List<String> TRANSACTIONAL = List.of("own-epochs", TransactionLoop.ONE_EPOCH);
     private static final List<String> GROUPS = List.of("alone", "classic", "consumer");
 
+    /** Saves CPU. The consumer without a group still gets each record at once. */
+    private static final Map<String, Object> BATCHED = Map.of("fetch.min.bytes", 65_536, "fetch.max.wait.ms", 1_500);
+
     LogActivity(SecuredCluster cluster, EverythingOptions options) {
         super(cluster, options);
     }
 
     @Override
     void begin() throws InterruptedException {
-        Map<String, String> orders = new HashMap<>(SecuredCluster.tiered(65_536, options.retentionMs()));
-        orders.put("local.retention.bytes", "262144");
+        Map<String, String> orders = new HashMap<>(SecuredCluster.tiered(32_768, options.retentionMs()));
+        orders.put("local.retention.bytes", "131072");
         cluster.createTopic(ORDERS, 2, orders);
         cluster.createTopic(PAYMENTS, 2, SecuredCluster.tiered(8_192, options.retentionMs()));
         String bootstrap = cluster.bootstrap();
@@ -50,19 +53,24 @@ final class LogActivity extends Activity {
                 new ProducerLoop(bootstrap, PARTITIONS.subList(0, 2), options.rate(), history, nextSeed()).with(login));
         for (String id : TRANSACTIONAL) {
             startWriter(new TransactionLoop(bootstrap, PARTITIONS, id, history, nextSeed())
-                    .pausing(1_000)
-                    .with(login));
+                    .pausing(2_500)
+                    .with(login)
+                    .with(id.equals(TransactionLoop.ONE_EPOCH) ? cluster.relayed() : Map.of()));
         }
         startReader(new ConsumerLoop(bootstrap, PARTITIONS, "alone", Mode.ASSIGN, "consumer", history, nextSeed())
                 .with(login));
-        for (int i = 0; i < 2; i++) {
+        for (Map<String, Object> route : List.of(cluster.relayed(), Map.<String, Object>of("client.rack", anyRack()))) {
             startReader(
                     new ConsumerLoop(bootstrap, PARTITIONS, "classic", Mode.SUBSCRIBE, "classic", history, nextSeed())
                             .with(login)
+                            .with(route)
+                            .with(BATCHED)
                             .with(Map.of("session.timeout.ms", 10_000, "heartbeat.interval.ms", 2_000)));
             startReader(
                     new ConsumerLoop(bootstrap, PARTITIONS, "consumer", Mode.SUBSCRIBE, "consumer", history, nextSeed())
-                            .with(login));
+                            .with(login)
+                            .with(route)
+                            .with(BATCHED));
         }
         cluster.shrinkSegments("__consumer_offsets");
         cluster.shrinkSegments("__transaction_state");
@@ -98,6 +106,14 @@ final class LogActivity extends Activity {
                         ByteBuffer.wrap(it.value()).getLong()))
                 .toList();
         history.add(new Poll(0, Mode.FINAL, 0, history.nowMs(), seen));
+        if (!cluster.relayed().isEmpty()) {
+            referee.await(
+                    "node 1 has relayed clients",
+                    () -> ClusterStatus.metric(cluster.get(1, "/metrics"), "tailrace_relay_connections_opened_total")
+                                    > 0
+                            ? ""
+                            : "it has not");
+        }
         Map<TopicPartition, Long> starts = referee.retry(
                 "the starts are known",
                 () -> cluster.offsets(PARTITIONS, OffsetSpec.earliest(), IsolationLevel.READ_UNCOMMITTED));

@@ -27,7 +27,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class PageActivity extends Activity {
 
-    private static final String TOPIC = "chat";
+    static final String TOPIC = "chat";
+
     private static final String ROUTE = "/v1/topics/" + TOPIC;
     private static final String BACKEND = SecuredCluster.basic(SecuredCluster.APP);
     private static final List<String> VALUES = List.of("0", "1", "2", "3");
@@ -51,7 +52,7 @@ final class PageActivity extends Activity {
     void begin() throws InterruptedException {
         cluster.createTopic(TOPIC, 2, SecuredCluster.tiered(2_048, options.retentionMs()));
         awaitVisit();
-        startWriter(repeating("pages", 2_000, this::visit));
+        startWriter(repeating("pages", 3_000, this::visit));
         startReader(repeating("revoked-tokens", 100, this::probe));
     }
 

@@ -44,7 +44,7 @@ final class SchemaActivity extends Activity {
 
     @Override
     void begin() {
-        startWriter(repeating("schemas", 2_000, random -> {
+        startWriter(repeating("schemas", 3_000, random -> {
             register(cluster.anyNode(random));
             if (registered - deleted > MAX_SUBJECTS) {
                 deleteOldest(cluster.anyNode(random));

@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
-import io.tailrace.broker.access.Certificates;
 import io.tailrace.broker.chaos.Anomaly.Kind;
 import io.tailrace.client.cli.CommandLine;
+import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -100,6 +100,7 @@ final class SecuredCluster implements AutoCloseable {
             http.authentication=basic
             auto.create.topics.enable=false
             min.insync.replicas=2
+            replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector
             leader.imbalance.check.interval.seconds=20
             metadata.log.max.record.bytes.between.snapshots=262144
             log.retention.check.interval.ms=2000
@@ -136,6 +137,7 @@ final class SecuredCluster implements AutoCloseable {
     private final int founders;
     private final Map<String, String> settings = new TreeMap<>();
     private final List<Integer> httpPorts;
+    private final int sharedPort;
     private final HttpClient http;
     private final Admin admin;
     private final Set<Integer> members = new ConcurrentSkipListSet<>();
@@ -159,16 +161,17 @@ final class SecuredCluster implements AutoCloseable {
         this.founders = founders;
         processes = new ClusterProcesses(dir, racks.size());
         httpPorts = racks.stream().map(rack -> FreePorts.one()).toList();
+        sharedPort = FreePorts.inARow(1 + racks.size());
         SETTINGS.lines().map(line -> line.split("=", 2)).forEach(pair -> settings.put(pair[0], pair[1]));
         settings.put("cluster.begin.nodes", Integer.toString(founders));
         settings.put("ssl.keystore.location", keystore.toString());
-        settings.put("ssl.keystore.password", Certificates.PASSWORD);
+        settings.put("ssl.keystore.password", PASSWORD);
         settings.put(
                 "listener.name.sasl_ssl.plain.sasl.jaas.config",
                 "org.apache.kafka.common.security.plain.PlainLoginModule required user_admin=\"" + PASSWORD + "\";");
         settings.putAll(more);
         TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        trust.init(KeyStore.getInstance(keystore.toFile(), Certificates.PASSWORD.toCharArray()));
+        trust.init(KeyStore.getInstance(keystore.toFile(), PASSWORD.toCharArray()));
         SSLContext tls = SSLContext.getInstance("TLS");
         tls.init(null, trust.getTrustManagers(), null);
         http = HttpClient.newBuilder()
@@ -177,6 +180,19 @@ final class SecuredCluster implements AutoCloseable {
                 .connectTimeout(REQUEST_TIMEOUT)
                 .build();
         admin = Admin.create(client(ADMIN));
+    }
+
+    /** Creates the nodes' certificate. The default curve of keytool would make each handshake several times as expensive. */
+    static Path createKeystore(Path dir) throws IOException, InterruptedException {
+        Path keystore = dir.resolve("node.p12");
+        List<String> command = new ArrayList<>(List.of(Command.jdkTool("keytool"), "-keystore", keystore.toString()));
+        String options =
+                "-J-XX:TieredStopAtLevel=1 -J-Dkeystore.pkcs12.certPbeIterationCount=1 -J-Dkeystore.pkcs12.macIterationCount=1"
+                        + " -genkeypair -keyalg EC -groupname secp256r1 -dname CN=node -ext san=ip:127.0.0.1 -storepass "
+                        + PASSWORD;
+        command.addAll(List.of(options.split(" ")));
+        Command.of(command).run().assertSuccess();
+        return keystore;
     }
 
     // Nodes
@@ -200,6 +216,15 @@ final class SecuredCluster implements AutoCloseable {
         own.put("listeners", "SASL_SSL://" + processes.address(node));
         own.put("http.port", httpPorts.get(node - 1).toString());
         own.put("broker.rack", rack(node));
+        if (isUpgraded(node)) {
+            own.put("group.rack.aware.assignment.enable", "true");
+            // Each node binds the same ports on an address of its own. Clients know only that of node 1, which relays
+            // them.
+            own.merge("listeners", ",SHARED://127.0.0." + node + ":" + sharedPort, String::concat);
+            own.put("listener.security.protocol.map", "SASL_SSL:SASL_SSL,SHARED:SASL_SSL");
+            own.put("shared.listeners", "SHARED://127.0.0.1:" + (sharedPort + 1) + "-" + (sharedPort + racks.size()));
+            own.put("shared.listeners.first.node.id", "1");
+        }
         return own;
     }
 
@@ -299,7 +324,7 @@ final class SecuredCluster implements AutoCloseable {
         config.put("security.protocol", "SASL_SSL");
         config.put("ssl.truststore.type", "PKCS12");
         config.put("ssl.truststore.location", keystore.toString());
-        config.put("ssl.truststore.password", Certificates.PASSWORD);
+        config.put("ssl.truststore.password", PASSWORD);
         config.put("sasl.mechanism", user.equals(ADMIN) ? "PLAIN" : "SCRAM-SHA-256");
         config.put(
                 "sasl.jaas.config",
@@ -312,6 +337,11 @@ final class SecuredCluster implements AutoCloseable {
         config.put("max.block.ms", "30000");
         config.put("fetch.max.wait.ms", "500");
         return config;
+    }
+
+    /** Returns the setting that sends a client through the shared address, or none until all nodes have that. */
+    Map<String, Object> relayed() {
+        return earlier.isEmpty() ? Map.of("bootstrap.servers", "127.0.0.1:" + sharedPort) : Map.of();
     }
 
     Admin admin() {
@@ -410,7 +440,7 @@ final class SecuredCluster implements AutoCloseable {
         Map<TopicPartition, Long> ends = referee.retry(
                 "the ends are known", () -> offsets(partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED));
         List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
-        try (KafkaConsumer<byte[], byte[]> consumer = consumer(Map.of())) {
+        try (KafkaConsumer<byte[], byte[]> consumer = consumer(relayed())) {
             consumer.assign(partitions);
             referee.await("a consumer has read up to " + ends, () -> {
                 int before;

@@ -71,7 +71,7 @@ final class ShareActivity extends Activity {
                     while (lives(untilMs)) {
                         var job = new ProducerRecord<>(name, "key-" + random.nextInt(10), "job".repeat(100));
                         written.add(producer.send(job).get().offset());
-                        rest(300);
+                        rest(500);
                     }
                 }
             }

@@ -101,17 +101,21 @@ final class StorageFaults {
         spoilObject(random, false);
     }
 
-    /** Spoils an object whose records have left the leader. The cluster must write it again, or name its offsets. */
+    /** Spoils an object whose records have left the leader. The cluster must write it again from the backup, and name its offsets until then. */
     private void spoilObject(Random random, boolean isRemoved) throws Exception {
         TopicPartition partition = new TopicPartition(LogActivity.PAYMENTS, random.nextInt(2));
         Map.Entry<Long, String> object = referee.retry("an object of " + partition + " has left the leader", () -> {
             var found = objects(partition).floorEntry(cluster.offset(partition, OffsetSpec.earliestLocal()));
             return Optional.ofNullable(found).orElseThrow();
         });
+        status.awaitBackupPoint();
         long last = object.getKey() - 1;
         String key = object.getValue();
-        byte[] original = minio.get(SecuredCluster.REMOTE_BUCKET, key);
-        byte[] damaged = original.clone();
+        if (!referee.retry("the bucket is listed", () -> objects(partition)).containsValue(key)) {
+            referee.say("skipped, because the object has expired");
+            return;
+        }
+        byte[] damaged = minio.get(SecuredCluster.REMOTE_BUCKET, key);
         int position = (int) (random.nextDouble() * damaged.length);
         damaged[position] ^= (byte) (1 << random.nextInt(8));
         if (isRemoved) {
@@ -133,10 +137,8 @@ final class StorageFaults {
                 return isSound.call() || isReported(partition, last) ? "" : "it is neither";
             });
         }
-        if (!referee.retry("the bucket responds", isSound)) {
-            referee.say("put the object back");
-            minio.put(SecuredCluster.REMOTE_BUCKET, key, original);
-        }
+        referee.await(
+                "the object is repaired", () -> isSound.call() ? "" : "tiering reports " + status.tieringProblems());
         status.expect("the status forgets the repaired object", () -> isReported(partition, last) ? "it does not" : "");
     }
 
