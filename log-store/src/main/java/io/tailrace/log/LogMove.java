@@ -11,6 +11,7 @@ import io.tailrace.log.recovery.LoadedLog;
 import io.tailrace.log.recovery.LogLoader;
 import io.tailrace.log.recovery.PartitionMetadata;
 import io.tailrace.log.recovery.TruncationNote;
+import io.tailrace.log.segment.IndexChecksum;
 import io.tailrace.log.segment.Segment;
 import io.tailrace.log.segment.SegmentFiles;
 import io.tailrace.log.segment.Segments;
@@ -199,6 +200,9 @@ final class LogMove {
         OwnFiles.LOG.list(disk, copy).stream()
                 .filter(name -> !own.contains(name))
                 .forEach(name -> disk.delete(copy.resolve(name)));
+        for (Segment segment : loaded.segments().all()) {
+            segment.aborted().checksumFile().ifPresent(name -> IndexChecksum.create(disk, copy.resolve(name)));
+        }
         if (!loaded.producers().hasCorruptMarker()) {
             write(
                     SegmentFiles.name(loaded.producers().endOffset(), SegmentFiles.PRODUCER_SNAPSHOT),

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 public enum OwnFiles {
 
     /** The files of a partition, also while they are being written, swapped or deleted. */
-    LOG("(\\d{20}\\.(log|index|timeindex|txnindex|snapshot|\\d+\\.gap)"
+    LOG("(\\d{20}\\.(log|index|timeindex|txnindex|snapshot|\\d+\\.gap|\\p{XDigit}{8}\\.txncrc)"
             + "|partition\\.metadata|leader-epoch-checkpoint|truncation-checkpoint|compaction-keys\\.tmp)"
             + "(\\.(deleted|cleaned|swap|(-?\\d+\\.)?tmp))*"),
 

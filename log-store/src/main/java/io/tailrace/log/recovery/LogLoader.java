@@ -11,6 +11,7 @@ import io.tailrace.log.epoch.MalformedCheckpointException;
 import io.tailrace.log.producer.ProducerLimits;
 import io.tailrace.log.producer.ProducerStates;
 import io.tailrace.log.segment.GapMarker;
+import io.tailrace.log.segment.IndexChecksum;
 import io.tailrace.log.segment.Segment;
 import io.tailrace.log.segment.SegmentFiles;
 import io.tailrace.log.segment.SegmentListing;
@@ -19,7 +20,9 @@ import io.tailrace.log.segment.ShardResources;
 import io.tailrace.log.segment.Unsynced;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,6 +91,7 @@ public final class LogLoader {
         TailRecovery.Recovered tail =
                 new TailRecovery(resources, listing, config, retired).run(recoveryPoint, journalEnd, logStartOffset);
         Segments segments = new Segments(resources, directory, tail.segments(), unsynced, retired, nowMs);
+        deleteUnusedChecksums(listing, segments);
         if (tail.isChanged()) {
             segments.trimFiles();
         }
@@ -127,6 +131,7 @@ public final class LogLoader {
             Unsynced unsynced) {
         SegmentListing listing = new SegmentListing(resources.disk(), directory);
         List<Segment> found = new TailRecovery(resources, listing, config, retired).resume(endOffset);
+        found.getLast().aborted().verify(); // an append that met the damage would fail the whole log directory
         ProducerStates producers = resting.restore(producerLimits, endOffset, forgottenUpTo, timestampMs);
         return new LoadedLog(
                 new Segments(resources, directory, found, unsynced, retired, nowMs),
@@ -169,6 +174,18 @@ public final class LogLoader {
             } else if (GapMarker.isStale(name, listing)) {
                 // Delete the stale gap marker now, not after the usual delay, because a follower may create a new one
                 // with the same name.
+                resources.disk().delete(listing.directory().resolve(name));
+            }
+        }
+    }
+
+    /** Deletes them now, because a new segment may get the base offset of a dropped one. */
+    private void deleteUnusedChecksums(SegmentListing listing, Segments segments) {
+        Set<String> used = segments.all().stream()
+                .flatMap(segment -> segment.aborted().checksumFile().stream())
+                .collect(Collectors.toSet());
+        for (String name : listing.names()) {
+            if (name.endsWith(IndexChecksum.SUFFIX) && !used.contains(name)) {
                 resources.disk().delete(listing.directory().resolve(name));
             }
         }

@@ -11,15 +11,22 @@ import io.tailrace.log.segment.SegmentFiles;
 import io.tailrace.log.segment.SegmentListing;
 import io.tailrace.log.segment.Segments;
 import io.tailrace.log.segment.ShardResources;
+import io.tailrace.log.txn.AbortedTransaction;
 import io.tailrace.protocol.record.BatchChecks;
 import io.tailrace.protocol.record.BatchVerdict;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /**
  * Restores the producers of a log from the latest valid snapshot and the headers of later batches. It also rebuilds the
- * transaction indexes of the replayed part.
+ * transaction indexes of the replayed part, and those that are damaged.
  */
 record ProducerLoader(ShardResources resources, SegmentListing listing, ProducerLimits limits, long nowMs) {
 
@@ -31,34 +38,98 @@ record ProducerLoader(ShardResources resources, SegmentListing listing, Producer
      */
     ProducerStates load(Segments segments, long logStartOffset, long trustedBelow, long forgottenUpTo) {
         ProducerStates producers = new ProducerStates(limits);
-        long from = restore(
-                producers, segments, logStartOffset, firstUntrustedOffset(segments, trustedBelow), forgottenUpTo);
+        long from = restore(producers, segments, logStartOffset, trustedBelow, forgottenUpTo);
+        List<Segment> damaged = segments.all().stream()
+                .filter(segment ->
+                        segment.baseOffset() < from && !segment.aborted().isSound())
+                .toList();
+        List<AbortedTransaction> found = damaged.isEmpty() ? List.of() : rebuild(segments, damaged, from);
         segments.forgetAbortedFrom(from);
+        replay(producers, segments, from, segments::addAborted, producers::skipCorruptMarker);
+        damaged.forEach(segment -> addLaterMarkers(segments, segment, found, logStartOffset));
+        producers.observeEndOffset(segments.endOffset());
+        return producers;
+    }
+
+    private static void replay(
+            ProducerStates producers,
+            Segments segments,
+            long from,
+            Consumer<AbortedTransaction> onAborted,
+            LongConsumer onCorruptMarker) {
         segments.walk(from, batch -> {
             // Recovery has checked only the batches above the recovery point, and the snapshot may be older.
             if (batch.isControl() && BatchChecks.integrity(batch) != BatchVerdict.VALID) {
-                producers.skipCorruptMarker(batch.baseOffset());
+                onCorruptMarker.accept(batch.baseOffset());
                 return;
             }
             CompletedTransaction ended = producers.append(batch, batch.maxTimestamp());
             if (ended != null) {
                 if (ended.aborted()) {
-                    segments.addAborted(ended.indexEntry());
+                    onAborted.accept(ended.indexEntry());
                 }
                 producers.complete(ended);
             }
         });
-        producers.observeEndOffset(segments.endOffset());
-        return producers;
     }
 
-    private static long firstUntrustedOffset(Segments segments, long trustedBelow) {
-        for (Segment segment : segments.all()) {
-            if (segment.baseOffset() < trustedBelow && !segment.aborted().isSound()) {
-                return segment.baseOffset();
+    /**
+     * Rebuilds the damaged indexes up to an offset. It uses a producer state of its own, because the log's latest snapshot
+     * also has producers whose batches are deleted.
+     *
+     * @return the aborted transactions that overlap the damaged segments, in the order of their markers
+     */
+    private List<AbortedTransaction> rebuild(Segments segments, List<Segment> damaged, long toExclusive) {
+        long start = damaged.getFirst().baseOffset();
+        long end = damaged.getLast().endOffset();
+        ProducerStates earlier = new ProducerStates(limits);
+        List<AbortedTransaction> found = new ArrayList<>();
+        replay(
+                earlier,
+                segments,
+                restore(earlier, segments, 0, start, 0),
+                aborted -> {
+                    if (aborted.lastOffset() >= start && aborted.firstOffset() < end) {
+                        found.add(aborted);
+                    }
+                },
+                offset -> {
+                    if (offset < toExclusive) {
+                        throw LogLoader.corrupt("the transaction index of " + damaged.getFirst()
+                                + " cannot be rebuilt, because the marker at offset " + offset + " is damaged");
+                    }
+                });
+        damaged.forEach(segment -> segment.aborted().clear());
+        Set<Segment> cleared = new HashSet<>(damaged);
+        for (AbortedTransaction aborted : found) {
+            if (aborted.lastOffset() < toExclusive
+                    && cleared.contains(segments.all().get(segments.floor(aborted.lastOffset())))) {
+                segments.addAborted(aborted);
             }
         }
-        return trustedBelow;
+        return found;
+    }
+
+    /**
+     * Completes the index of a segment that was put before the log. The later segments were indexed without its records,
+     * so it must itself list the transactions that end in them.
+     */
+    private static void addLaterMarkers(
+            Segments segments, Segment segment, List<AbortedTransaction> found, long logStartOffset) {
+        for (AbortedTransaction aborted : found) {
+            long first = Math.max(aborted.firstOffset(), Math.max(segment.baseOffset(), logStartOffset));
+            if (first < segment.endOffset()
+                    && aborted.lastOffset() >= segment.endOffset()
+                    && segments.aborted(first, first + 1).stream()
+                            .noneMatch(known -> known.lastOffset() == aborted.lastOffset())) {
+                segment.aborted()
+                        .append(new AbortedTransaction(
+                                aborted.producerId(),
+                                aborted.firstOffset(),
+                                aborted.lastOffset(),
+                                segment.baseOffset()));
+            }
+        }
     }
 
     /** Loads the latest valid snapshot at or below {@code atMost}. Returns the offset to replay from. */

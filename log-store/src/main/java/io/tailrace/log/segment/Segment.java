@@ -54,7 +54,7 @@ public final class Segment {
 
     /** Returns a new segment, which has no file yet. */
     public static Segment create(ShardResources resources, Path directory, long baseOffset) {
-        return new Segment(resources, directory, baseOffset, -1, -1, -1, false);
+        return new Segment(resources, directory, baseOffset, -1, -1, -1, false, null);
     }
 
     /** Opens an existing segment. Its end offset is unknown until it is scanned or {@link #trust} is called. */
@@ -66,7 +66,8 @@ public final class Segment {
                 listing.sizeBytes(baseOffset, SegmentFiles.LOG),
                 listing.sizeBytes(baseOffset, SegmentFiles.OFFSET_INDEX),
                 listing.sizeBytes(baseOffset, SegmentFiles.TIME_INDEX),
-                listing.sizeBytes(baseOffset, SegmentFiles.TRANSACTION_INDEX) >= 0);
+                listing.sizeBytes(baseOffset, SegmentFiles.TRANSACTION_INDEX) >= 0,
+                listing.checksumFile(baseOffset));
     }
 
     private Segment(
@@ -76,7 +77,8 @@ public final class Segment {
             long sizeBytes,
             long offsetIndexBytes,
             long timeIndexBytes,
-            boolean hasAbortedIndex) {
+            boolean hasAbortedIndex,
+            @Nullable String checksumFile) {
         var files = resources.files();
         this.resources = resources;
         this.baseOffset = baseOffset;
@@ -95,7 +97,11 @@ public final class Segment {
                 resources.indexPage(),
                 timeIndexBytes);
         this.aborted = new AbortedIndex(
-                files.handle(directory, baseOffset, SegmentFiles.TRANSACTION_INDEX), baseOffset, hasAbortedIndex);
+                resources.disk(),
+                files.handle(directory, baseOffset, SegmentFiles.TRANSACTION_INDEX),
+                baseOffset,
+                hasAbortedIndex,
+                checksumFile);
     }
 
     public long baseOffset() {

@@ -4,9 +4,11 @@ package io.tailrace.log.segment;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.OwnFiles;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** A snapshot of the names of a log's files. Other files in its directory are left out. */
 public final class SegmentListing {
@@ -56,6 +58,20 @@ public final class SegmentListing {
         return names.stream()
                 .flatMapToLong(name -> SegmentFiles.offset(name, suffix).stream())
                 .toArray();
+    }
+
+    /** Returns the name of a segment's {@link IndexChecksum}, or null if it has none. */
+    @Nullable
+    String checksumFile(long baseOffset) {
+        String prefix = SegmentFiles.name(baseOffset, ".");
+        for (int i = -Collections.binarySearch(names, prefix) - 1;
+                i < names.size() && names.get(i).startsWith(prefix);
+                i++) {
+            if (names.get(i).endsWith(IndexChecksum.SUFFIX)) {
+                return names.get(i);
+            }
+        }
+        return null;
     }
 
     /** Returns the length of the file, or -1 if it does not exist. */

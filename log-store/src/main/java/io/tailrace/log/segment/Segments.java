@@ -356,6 +356,7 @@ public final class Segments {
                 Segment.existing(resources, SegmentListing.ofOne(resources.disk(), directory, baseOffset), baseOffset);
         try {
             added.trust(first().baseOffset(), indexIntervalBytes);
+            added.aborted().verify();
             added.flushIndexes();
             added.offsets().file().handle().use().sync();
             added.times().file().handle().use().sync();
@@ -382,6 +383,7 @@ public final class Segments {
         long first = bases.getFirst();
         Segment cleaned = Segment.existing(resources, SegmentListing.ofOne(resources.disk(), directory, first), first);
         cleaned.trust(endOffset, indexIntervalBytes);
+        cleaned.aborted().verify();
         if (sealedBytes != UNKNOWN) {
             sealedBytes += cleaned.sizeBytes()
                     - old.stream().mapToLong(Segment::sizeBytes).sum();
@@ -521,6 +523,7 @@ public final class Segments {
         unsynced.forget(segment.offsets().file().handle());
         unsynced.forget(segment.times().file().handle());
         unsynced.forget(segment.aborted().handle());
+        segment.aborted().deleteChecksum();
         segment.close();
     }
 

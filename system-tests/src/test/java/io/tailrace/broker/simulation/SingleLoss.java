@@ -109,8 +109,8 @@ public final class SingleLoss {
                 boolean leads = host.id() == leader.id();
                 faults.add(new Fault(
                         name + " is removed",
-                        () -> damage(host, leads, file, () -> disk(host).delete(file))));
-                faults.add(new Fault(name + " is changed", () -> damage(host, leads, file, () -> flipBit(host, file))));
+                        () -> damage(host, leads, () -> disk(host).delete(file))));
+                faults.add(new Fault(name + " is changed", () -> damage(host, leads, () -> flipBit(host, file))));
             }
         }
         return faults;
@@ -131,20 +131,14 @@ public final class SingleLoss {
         }
     }
 
-    private void damage(Host host, boolean leads, Path file, Runnable change) {
+    private void damage(Host host, boolean leads, Runnable change) {
         restart(host, change);
         if (leads) {
             // The election has no effect if the node has already found the damage.
             operator.electPreferredLeaders();
             scheduler.runFor(1_000);
         }
-        if (leads && file.toString().endsWith(".txnindex")) {
-            // A known limit: this index has no checksum, so its replica serves wrong outcomes until an upload checks
-            // it.
-            checkAllReachTheStore();
-        } else {
-            checkNothingIsLost();
-        }
+        checkNothingIsLost();
     }
 
     private void restart(Host host, Runnable change) {
@@ -192,10 +186,6 @@ public final class SingleLoss {
     /** Reads as far as the damage allows. Then all records must reach the store, and be readable from there. */
     private void checkNothingIsLost() {
         await("a read does not end", records.read(0, 10_000));
-        checkAllReachTheStore();
-    }
-
-    private void checkAllReachTheStore() {
         configure("remote.log.copy.disable", "false");
         configure("local.retention.bytes", "1");
         long lastOffset = records.lastOffset();

@@ -267,6 +267,8 @@ final class TieredRepairIT {
             write(node, EVENTS, 2, 7);
         }
         Files.delete(files("data/events-0", ".*txnindex").getFirst());
+        // The files of an earlier release have no checksum, so only the upload can notice the loss.
+        Files.delete(files("data/events-0", ".*txncrc").getFirst());
         try (BrokerFixture node = start();
                 Admin admin = node.admin()) {
             configure(admin, EVENTS, "remote.log.copy.disable", "false", "local.retention.bytes", "1");
