@@ -57,7 +57,7 @@ backup:
   # s3://BUCKET/PREFIX, or else an existing claim that all pods can mount (ReadWriteMany)
   to: ""
   claim: ""
-  # The existing secret that encrypts the backup
+  # The existing secret that encrypts the backup. To change it, give the old one as TAILRACE_BACKUP_PREVIOUS_SECRETS in "env".
   secret: ""
   key: secret
   # Fills empty volumes from a point of the backup, such as { name: 20261225c41f09e7-5d02b6aa, at: "2026-12-25T18:30:05.120Z" }
@@ -68,7 +68,7 @@ remoteStorage:
   # s3://BUCKET/PREFIX, or else an existing claim that all pods can mount (ReadWriteMany)
   to: ""
   claim: ""
-  # An existing secret that encrypts the store. It cannot be set or changed once a topic is tiered.
+  # An existing secret that encrypts the store. To change it, give the old one, or "none", as TAILRACE_REMOTE_STORAGE_PREVIOUS_SECRETS in "env".
   secret: ""
   key: secret
 
