@@ -20,7 +20,7 @@ record RemoteRules(SimCluster cluster) {
         Map<String, Long> surplus = new TreeMap<>();
         cluster.store.names().stream()
                 .filter(name -> name.startsWith(root) && !name.equals(root + "store"))
-                .forEach(name -> surplus.merge(name.substring(root.length(), name.lastIndexOf('/')), 1L, Long::sum));
+                .forEach(name -> surplus.merge(name.substring(root.length()).replaceFirst("/.*", ""), 1L, Long::sum));
         remote.logs()
                 .forEach((topicId, logs) -> logs.forEach((partition, log) -> log.spans()
                         .forEach(span -> surplus.merge(
