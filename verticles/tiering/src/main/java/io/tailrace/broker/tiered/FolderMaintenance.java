@@ -125,7 +125,7 @@ final class FolderMaintenance {
     /** The request changes nothing. Its response shows that this node has the current metadata. */
     private Future<Void> markIfAhead(Uuid storeId, long generation) {
         return dependencies
-                .submit(new ControllerRequest.ClaimRemoteStore(storeId))
+                .confirm(new ControllerRequest.ClaimRemoteStore(storeId))
                 .compose(current -> generation
                                 <= dependencies.metadata().image().version()
                         ? Future.succeededFuture()

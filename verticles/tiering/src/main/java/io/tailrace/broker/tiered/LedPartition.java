@@ -386,7 +386,9 @@ final class LedPartition {
 
     /** The request changes nothing, but the controller refuses it if another leader has made the later uploads. */
     private Future<Void> markAhead(RemoteLog remote) {
-        return change(new RemoteChange.Trim(remote.startOffset()))
+        RemoteChange none = new RemoteChange.Trim(remote.startOffset());
+        return dependencies
+                .confirm(new ControllerRequest.ChangeRemoteLog(key.topicId(), key.partition(), leaderEpoch, none))
                 .compose(current -> remote.equals(remote())
                         ? inStore(folder -> {
                             new StoreAhead(folder).mark();

@@ -12,6 +12,7 @@ import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.Outcome;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
@@ -34,6 +35,7 @@ public record TieringDependencies(
         TieringStatus status,
         BackupCopy backup) {
     private static final long CONTROLLER_TIMEOUT_MS = 10_000;
+    private static final long CONFIRMATION_DELAY_MS = 2_000;
 
     /**
      * Sends a metadata change to the controller, and succeeds once this node has applied it. A failure leaves the
@@ -49,6 +51,18 @@ public record TieringDependencies(
                     : Future.failedFuture(
                             new IOException("the controller returned " + outcome.error() + ": " + outcome.message()));
         });
+    }
+
+    /**
+     * Sends a request that changes nothing, and succeeds if the current controller has accepted it. A controller answers
+     * such a request without its quorum, even if it was replaced during a pause. So the request is repeated after a time
+     * in which a replaced controller learns of that. Call it on a Vert.x context.
+     */
+    Future<Void> confirm(ControllerRequest request) {
+        Vertx vertx = Vertx.currentContext().owner();
+        return submit(request)
+                .compose(accepted -> vertx.timer(CONFIRMATION_DELAY_MS))
+                .compose(later -> submit(request));
     }
 
     /** Pauses a thread that has read a segment for this long, if producers need the disk. */

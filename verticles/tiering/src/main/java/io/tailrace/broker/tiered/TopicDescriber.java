@@ -119,7 +119,7 @@ final class TopicDescriber {
     private Future<Void> confirmIfBehind(Uuid storeId, List<Entry> listed) {
         long version = dependencies.metadata().image().version();
         return listed.stream().anyMatch(it -> it.version() > version)
-                ? dependencies.submit(new ControllerRequest.ClaimRemoteStore(storeId))
+                ? dependencies.confirm(new ControllerRequest.ClaimRemoteStore(storeId))
                 : Future.succeededFuture();
     }
 
