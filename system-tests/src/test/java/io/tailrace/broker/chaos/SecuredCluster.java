@@ -335,6 +335,7 @@ final class SecuredCluster implements AutoCloseable {
         config.put("socket.connection.setup.timeout.ms", "5000");
         config.put("socket.connection.setup.timeout.max.ms", "15000");
         config.put("max.block.ms", "30000");
+        config.put("transaction.timeout.ms", "60000");
         config.put("fetch.max.wait.ms", "500");
         return config;
     }

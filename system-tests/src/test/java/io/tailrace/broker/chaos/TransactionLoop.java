@@ -57,7 +57,7 @@ final class TransactionLoop extends ClientLoop {
     private static KafkaProducer<Void, ByteBuffer> producer(Map<String, Object> settings, String transactionalId) {
         Map<String, Object> config = new HashMap<>(settings);
         config.put("transactional.id", transactionalId);
-        config.put("transaction.timeout.ms", TIMEOUT_MS);
+        config.putIfAbsent("transaction.timeout.ms", TIMEOUT_MS);
         KafkaProducer<Void, ByteBuffer> producer =
                 new KafkaProducer<>(config, new VoidSerializer(), new ByteBufferSerializer());
         return transactionalId.contains(ONE_EPOCH) ? OneEpochProducer.of(producer) : producer;
