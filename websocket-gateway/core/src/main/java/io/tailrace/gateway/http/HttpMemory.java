@@ -101,6 +101,10 @@ public final class HttpMemory {
                         (ContextInternal) ctx.vertx().getOrCreateContext(),
                         Math.clamp(bytes, MIN_BODY_BYTES, MAX_BODY_BYTES) * COPIES)
                 .onSuccess(share -> {
+                    if (ctx.response().closed()) {
+                        share.close(); // The client has left, so a new end handler would never run.
+                        return;
+                    }
                     long timer = ctx.vertx().setTimer(BODY_MS, late -> {
                         if (!ctx.request().isEnded()) {
                             ctx.response().reset().onFailure(gone -> {});
