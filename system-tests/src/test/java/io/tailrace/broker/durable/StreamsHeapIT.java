@@ -88,7 +88,10 @@ final class StreamsHeapIT {
         }
     }
 
-    /** Returns the size of all objects that survive a full collection. */
+    /**
+     * Returns the size of all objects that survive a full collection. The serial collector leaves dead space of up to 5% of
+     * its old generation, which the histogram lists as fillers.
+     */
     private static long liveBytes(long pid) throws Exception {
         String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
         Process process = new ProcessBuilder(jcmd, Long.toString(pid), "GC.class_histogram")
@@ -96,6 +99,11 @@ final class StreamsHeapIT {
                 .start();
         String histogram = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
         assertThat(process.waitFor()).as(histogram).isZero();
-        return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));
+        long fillers = histogram
+                .lines()
+                .filter(line -> line.contains("jdk.internal.vm.Filler"))
+                .mapToLong(line -> Long.parseLong(line.strip().split(" +", -1)[2]))
+                .sum();
+        return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1)) - fillers;
     }
 }
