@@ -27,10 +27,12 @@ final class BodyMemoryTest {
         Semaphore steps = new Semaphore(0);
         Router router = Router.router(vertx);
         router.post("/leaves").handler(ctx -> {
-            ctx.request().connection().closeHandler(closed -> vertx.runOnContext(later -> {
-                ctx.next();
-                steps.release();
-            }));
+            ctx.request()
+                    .connection()
+                    .closeHandler(closed -> vertx.runOnContext(later -> {
+                        ctx.next();
+                        steps.release();
+                    }));
             steps.release();
         });
         router.post().handler(HttpMemory::takeForBody).handler(ctx -> ctx.end());
@@ -51,7 +53,9 @@ final class BodyMemoryTest {
 
         try (Socket socket = new Socket("127.0.0.1", port)) {
             sendHead(socket, "/stays");
-            assertThat(socket.getInputStream().readNBytes(12)).asString(US_ASCII).isEqualTo("HTTP/1.1 200");
+            assertThat(socket.getInputStream().readNBytes(12))
+                    .asString(US_ASCII)
+                    .isEqualTo("HTTP/1.1 200");
         }
     }
 

@@ -44,6 +44,9 @@ public final class DurableStreams {
     private static final long MAX_BACKOFF_MS = 250;
     private static final long KEEP_INDEXES_MS = 60_000;
 
+    /** A node that has restarted soon gets its leaderships back. */
+    private static final long FIRST_INDEXES_MS = 1_000;
+
     /** The longest time that a leader needs for a request, in addition to the wait of a read. */
     private static final long LEADER_MS = StreamMachine.QUEUE_MS + StreamHost.WRITE_TIMEOUT_MS + 2_000;
 
@@ -86,6 +89,7 @@ public final class DurableStreams {
         this.deps = deps;
         this.host = new StreamHost(context, deps.nodeId, deps.metadata, deps.logs, deps.indexes);
         this.indexTimer = context.setPeriodic(KEEP_INDEXES_MS, due -> keepIndexes());
+        context.setTimer(FIRST_INDEXES_MS, due -> keepIndexes());
         deps.metadata.onChange(image -> {
             if (!isClosed) {
                 context.runOnContext(here -> host.onImage(image));
@@ -140,7 +144,7 @@ public final class DurableStreams {
         TopicImage topic = deps.metadata.image().topics().get(request.topic());
         StreamReply rejection = rejection(request.topic(), topic);
         if (rejection != null) {
-            return Future.succeededFuture(rejection);
+            return Future.succeededFuture(isInDoubt && request.operation().isWrite() ? inDoubt(rejection) : rejection);
         }
         return askLeader(Objects.requireNonNull(topic), request).compose(reply -> {
             boolean isUnknown = reply.status() == Status.UNKNOWN;
@@ -160,12 +164,12 @@ public final class DurableStreams {
             boolean isCertain = reply.status().isSuccess()
                     || reply.status() == Status.SEQUENCE_GAP
                     || reply.status() == Status.CONDITION_FAILED;
-            return Future.succeededFuture(
-                    isUnknown || isInDoubt && !isCertain
-                            ? StreamReply.error(
-                                    Status.UNKNOWN, "the write may or may not have happened: " + reply.text())
-                            : reply);
+            return Future.succeededFuture(isUnknown || isInDoubt && !isCertain ? inDoubt(reply) : reply);
         });
+    }
+
+    private static StreamReply inDoubt(StreamReply last) {
+        return StreamReply.error(Status.UNKNOWN, "the write may or may not have happened: " + last.text());
     }
 
     /** Returns why a topic serves no streams, or null. */

@@ -147,13 +147,26 @@ final class HttpReplies {
                         .contains(tag.replace("\"", ""))) {
             end(response.setStatusCode(304));
         } else if (bytes > SMALL_BYTES) {
-            LargeAnswer.send(ctx, 2 * bytes, type, () -> Future.succeededFuture(body(reply)));
+            sendLarge(ctx, reply);
         } else {
             response.putHeader("content-type", type)
                     .putHeader("cache-control", "no-store")
                     .end(body(reply))
                     .onFailure(lost -> {});
         }
+    }
+
+    private static void sendLarge(RoutingContext ctx, StreamReply reply) {
+        Runnable endWait = WaitingReplies.OF_THIS_PROCESS.add(reply);
+        if (endWait == null) {
+            error(ctx, StreamReply.error(Status.BUSY, "too many large reads are waiting at this node"));
+            return;
+        }
+        ctx.addEndHandler(any -> endWait.run());
+        LargeAnswer.send(ctx, 2L * bytes(reply), reply.settings().contentType(), () -> {
+            endWait.run();
+            return Future.succeededFuture(body(reply));
+        });
     }
 
     /** Returns at least the size of the body. */

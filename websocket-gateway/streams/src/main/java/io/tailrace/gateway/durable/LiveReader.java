@@ -52,6 +52,9 @@ final class LiveReader implements Pulsed {
 
     /** Runs the first read, and passes on its reply unless the request has ended meanwhile. */
     void start(StreamRequest request, Consumer<StreamReply> onReply) {
+        if (response.closed()) {
+            return; // The client left during its login, so the end handler would never run.
+        }
         shared.pingTimer().add(this);
         expiryTimer = ExpiryTimer.reset(expiryTimer, shared, Login.visitor(ctx), this);
         ctx.addEndHandler(any -> {
@@ -86,15 +89,8 @@ final class LiveReader implements Pulsed {
             drain(0);
             return;
         }
-        Future<Void> sent = bytes <= HttpReplies.SMALL_BYTES
-                ? write(encoder.encode(reply), 0)
-                : HttpMemory.ofThisProcess()
-                        .take(shared.context(), bytes * MAX_GROWTH)
-                        .compose(share -> {
-                            Buffer events = encoder.encode(reply);
-                            share.shrink(events.length());
-                            return write(events, 0).andThen(done -> share.close());
-                        });
+        Future<Void> sent =
+                bytes <= HttpReplies.SMALL_BYTES ? write(encoder.encode(reply), 0) : writeLarge(encoder, reply);
         sent.onFailure(lost -> drain(0)).onSuccess(done -> {
             if (isOver || reply.closed() || SteadyClock.nowMs() - startMs >= LIFETIME_MS && encoder.isFlushed()) {
                 drain(0);
@@ -104,6 +100,21 @@ final class LiveReader implements Pulsed {
                         .onSuccess(next -> deliver(request, encoder, next));
             }
         });
+    }
+
+    private Future<Void> writeLarge(EventEncoder encoder, StreamReply reply) {
+        Runnable endWait = WaitingReplies.OF_THIS_PROCESS.add(reply);
+        if (endWait == null) {
+            return Future.failedFuture("too many large reads are waiting");
+        }
+        return HttpMemory.ofThisProcess()
+                .take(shared.context(), (long) HttpReplies.bytes(reply) * MAX_GROWTH)
+                .andThen(done -> endWait.run())
+                .compose(share -> {
+                    Buffer events = encoder.encode(reply);
+                    share.shrink(events.length());
+                    return write(events, 0).andThen(done -> share.close());
+                });
     }
 
     private Future<Void> write(Buffer events, int start) {

@@ -68,6 +68,11 @@ final class RequestChecks {
                     ? "this request takes no messages and no producer"
                     : null;
         }
+        if (write.operation() == Operation.CREATE
+                && !write.offset().isEmpty()
+                && !write.offset().equals(StreamRequest.ABSENT)) {
+            return "PUT only creates a stream; to append on a condition, send If-Match with POST";
+        }
         if (write.operation() == Operation.APPEND && !hasMessages && !write.close()) {
             return "an append needs a message, unless it closes the stream";
         }

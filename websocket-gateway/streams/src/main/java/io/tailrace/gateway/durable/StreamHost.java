@@ -165,7 +165,7 @@ final class StreamHost {
             isSweeping = true;
             context.setTimer(SWEEP_MS, due -> {
                 isSweeping = false;
-                partitions.values().forEach(led -> led.step(machine -> machine.onSweep(clocks())));
+                partitions.values().forEach(Led::sweep);
                 cacheBytes = partitions.values().stream()
                         .mapToLong(led -> led.machine.cacheBytes())
                         .sum();
@@ -198,6 +198,14 @@ final class StreamHost {
                 isPollDue = true;
                 context.runOnContext(later -> poll());
             }
+        }
+
+        void sweep() {
+            step(machine -> machine.onSweep(clocks()));
+            records.logStart(partition)
+                    .onSuccess(offset -> step(machine -> machine.onLogStart(offset)))
+                    .onFailure(failure ->
+                            LOG.debug("{}: cannot find the log's start", partition.topicPartition(), failure));
         }
 
         private void poll() {

@@ -358,6 +358,17 @@ final class StreamMachine<T> {
                 .forEach(entry -> ready.add(activate(entry.name)));
     }
 
+    /** Evicts the cached streams whose messages have all been removed, so that a load decides whether they still exist. */
+    void onLogStart(long offset) {
+        idle.values().stream()
+                .filter(entry -> entry.state != null
+                        && entry.state.exists()
+                        && entry.state.begin() < offset
+                        && entry.state.tail() <= offset)
+                .toList()
+                .forEach(this::evict);
+    }
+
     /**
      * Starts the loads and the batch that are due, shrinks the caches, and returns the effects since the last call.
      *
@@ -372,15 +383,19 @@ final class StreamMachine<T> {
         }
         recent.trim(cacheBytes / 2, now.steadyMs);
         while (idleBytes > cacheBytes / 2) {
-            Entry oldest = idle.pollFirstEntry().getValue();
-            idleBytes -= oldest.heapBytes;
-            if (oldest.state != null && oldest.state.settings().ttlSeconds() != StreamSettings.NEVER) {
-                forgottenUseMs = Math.max(forgottenUseMs, oldest.usedMs);
-            }
+            evict(idle.firstEntry().getValue());
         }
         List<Effect<T>> due = List.copyOf(effects);
         effects.clear();
         return due;
+    }
+
+    private void evict(Entry entry) {
+        idle.remove(entry.name);
+        idleBytes -= entry.heapBytes;
+        if (entry.state != null && entry.state.settings().ttlSeconds() != StreamSettings.NEVER) {
+            forgottenUseMs = Math.max(forgottenUseMs, entry.usedMs);
+        }
     }
 
     private void startWork(Clocks now) {

@@ -56,6 +56,9 @@ public final class StreamRoutes {
     private static final List<String> PATHS = List.of(SHORT_PREFIX + "*", LIST_PATH + "/*");
     private static final Pattern STREAM_PATH = Pattern.compile("/v1/(stream|topics/[^/]+/streams)/.*");
 
+    /** The uses of a response that run it in the requesting page, where the response's own sandbox does not apply. */
+    private static final Pattern CODE = Pattern.compile("script|style|xslt|.*worker|.*worklet");
+
     private static final String ALLOWED_HEADERS =
             "authorization, content-type, if-match, if-none-match, stream-ttl, stream-expires-at,"
                     + " stream-closed, stream-seq, producer-id, producer-epoch, producer-seq";
@@ -139,6 +142,9 @@ public final class StreamRoutes {
         MultiMap headers = ctx.request().headers();
         if (refusal != null) {
             Answers.refuse(ctx, refusal);
+        } else if (CODE.matcher(Objects.requireNonNullElse(headers.get("sec-fetch-dest"), ""))
+                .matches()) {
+            Answers.refuse(ctx, "a page cannot load a stream as a script or a style sheet");
         } else if (name.equals("__ds") || name.startsWith("__ds/")) {
             HttpReplies.error(
                     ctx.response(),

@@ -99,11 +99,27 @@ final class WriteRules {
                     : state.reply(Status.INVALID, "a new epoch must begin with Producer-Seq 0", write);
         }
         if (sent.seq() <= last.seq()) {
-            return state.reply(Status.UNCHANGED, "", write);
+            return duplicate(state, write, sent);
         }
         return sent.seq() == last.seq() + 1
                 ? null
                 : state.reply(Status.SEQUENCE_GAP, "the next Producer-Seq is " + (last.seq() + 1), write);
+    }
+
+    /**
+     * A conditional writer takes the reply's offset as the version after its own write. If the stream has changed since,
+     * it gets the position before that write, so that its next condition fails.
+     */
+    private static StreamReply duplicate(StreamState state, StreamRequest write, Producer sent) {
+        if (write.offset().isEmpty()
+                || write.offset().equals(StreamRequest.PRESENT)
+                || state.byProducer() && state.producers().getLast().equals(sent)) {
+            return state.reply(Status.UNCHANGED, "", write);
+        }
+        String before =
+                StreamOffset.isValid(write.offset()) ? write.offset() : new StreamOffset(state.begin(), 0).text();
+        return new StreamReply(
+                Status.UNCHANGED, "", state.settings(), before, false, false, List.of(), state.producer(sent.id()));
     }
 
     private static @Nullable StreamReply checkCondition(StreamState state, StreamRequest write) {
