@@ -6,6 +6,8 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.ReadForUpload;
 import io.tailrace.cluster.metadata.Recall;
 import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.replication.DeletionRule;
+import io.tailrace.cluster.replication.DeletionRule.LocalCopy;
 import io.tailrace.log.LogRead;
 import io.tailrace.log.MissingSegments;
 import io.tailrace.log.PartitionLog;
@@ -70,7 +72,7 @@ final class TieredLogs {
             return;
         }
         PartitionLog log = partition.log();
-        if (log.logEndOffset() < remote.endOffset() || hasDiverged(log, remote)) {
+        if (DeletionRule.mustRestart(remote, log.logStartOffset(), log.logEndOffset(), log::latestEpoch, log::epochAt)) {
             LOG.warn(
                     "{}: the local log ends at {} and {} the remote store; it restarts at {}",
                     log.topicPartition(),
@@ -82,23 +84,7 @@ final class TieredLogs {
         partition.committedTo(remote.endOffset());
     }
 
-    private static boolean hasDiverged(PartitionLog log, RemoteLog remote) {
-        if (remote.lastEpoch() < 0 || log.logStartOffset() >= remote.endOffset()) {
-            return false;
-        }
-        if (!remote.spans().isEmpty()) {
-            // A log that has reached the epoch of the last upload continues the uploader's log. Earlier releases took
-            // lastEpoch from a batch without checking it, so it is the weaker evidence.
-            int uploadEpoch = remote.spans().getLast().object().leaderEpoch();
-            if (log.latestEpoch() >= uploadEpoch || remote.lastEpoch() > uploadEpoch) {
-                return false;
-            }
-        }
-        int epoch = log.epochAt(remote.endOffset() - 1);
-        return epoch >= 0 && epoch != remote.lastEpoch();
-    }
-
-    /** Passes the leader's log start offset to a follower. A tiered follower adopts it as {@link LocalDeletion} allows. */
+    /** Passes the leader's log start offset to a follower. A tiered follower adopts it as {@link DeletionRule} allows. */
     static void followStart(HostedPartition partition, long leaderStart) {
         if (partition.remote() == null) {
             partition.log().advanceLogStart(leaderStart);
@@ -113,7 +99,7 @@ final class TieredLogs {
         RemoteLog remote = partition.remote();
         long end = remote == null
                 ? 0
-                : LocalDeletion.orderedEnd(remote, partition.leader().highWatermark());
+                : DeletionRule.orderedEnd(remote, partition.leader().highWatermark());
         boolean moves = end > partition.log().logStartOffset();
         if (moves) {
             partition.log().advanceLogStart(end);
@@ -134,7 +120,7 @@ final class TieredLogs {
                         < Math.min(remote.endOffset(), log.isDiskLow(nowMs) ? Long.MAX_VALUE : leaderStart);
     }
 
-    /** Deletes the local records that {@link LocalDeletion} allows. Uploaded ones go when the store has responded. */
+    /** Deletes the local records that {@link DeletionRule} allows. Uploaded ones go when the store has responded. */
     void retain(HostedPartition partition, long nowMs) {
         if (applyRemoteStart(partition)) {
             partitions.onLogChanged(partition, nowMs);
@@ -147,7 +133,7 @@ final class TieredLogs {
             return;
         }
         long holeEnd = holes.search(partition, remote);
-        LocalDeletion rule = rule(partition, remote, holeEnd, nowMs);
+        LocalCopy rule = rule(partition, remote, holeEnd, nowMs);
         long from = log.logStartOffset();
         if (rule.unwantedEnd() > from) {
             confirming.add(key);
@@ -161,17 +147,17 @@ final class TieredLogs {
                                     partition,
                                     remote.generation(),
                                     holeEnd,
-                                    Math.min(confirmed.result(), rule.unwantedEnd()));
+                                    rule.deletableEnd(confirmed.result()));
                         }
                     }));
         }
     }
 
-    private LocalDeletion rule(HostedPartition partition, RemoteLog remote, long holeEnd, long nowMs) {
+    private LocalCopy rule(HostedPartition partition, RemoteLog remote, long holeEnd, long nowMs) {
         PartitionLog log = partition.log();
         if (Recall.isOn(partition.topic().configs())) {
             // Even a low disk deletes nothing, because this replica may have said that it has all records.
-            return new LocalDeletion(
+            return new LocalCopy(
                     remote,
                     partition.leader().highWatermark(),
                     0,
@@ -183,9 +169,9 @@ final class TieredLogs {
         long neededFrom = partition.leader().isLeading()
                 ? store.orElseThrow().neededFrom(partition.key(), remote)
                 : Long.MAX_VALUE;
-        long releasedEnd = LocalDeletion.releasedEnd(remote, neededFrom, log.isDiskLow(nowMs));
+        long releasedEnd = DeletionRule.releasedEnd(remote, neededFrom, log.isDiskLow(nowMs));
         long highWatermark = partition.leader().highWatermark();
-        return new LocalDeletion(
+        return new LocalCopy(
                 remote,
                 highWatermark,
                 TieredSegments.expiredEnd(log, releasedEnd, highWatermark, nowMs),
@@ -207,9 +193,9 @@ final class TieredLogs {
         }
         long nowMs = SteadyClock.nowMs();
         try {
-            LocalDeletion rule = rule(partition, remote, holeEnd, nowMs);
-            log.advanceLogStart(Math.min(goodEnd, rule.skippedEnd()));
-            deleteSegments(partition, Math.max(log.logStartOffset(), Math.min(goodEnd, rule.unwantedEnd())), nowMs);
+            LocalCopy rule = rule(partition, remote, holeEnd, nowMs);
+            log.advanceLogStart(rule.skippableEnd(goodEnd));
+            deleteSegments(partition, Math.max(log.logStartOffset(), rule.deletableEnd(goodEnd)), nowMs);
         } catch (StorageException offline) {
             LOG.error("{}: retention failed", log.topicPartition(), offline);
         }

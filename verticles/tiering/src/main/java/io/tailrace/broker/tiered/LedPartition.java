@@ -254,8 +254,7 @@ final class LedPartition {
         if (plan == null) {
             return Future.succeededFuture();
         }
-        // A restore from a backup moves the local start on purpose, and the backup still has the records.
-        long start = plan.hasGap() && isRestoring() ? plan.local().localStartOffset() : plan.startOffset();
+        long start = plan.startOffset(isRestoring());
         return start > plan.remote().startOffset() ? change(new RemoteChange.Trim(start)) : Future.succeededFuture();
     }
 

@@ -6,6 +6,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.RemoteSpan;
+import io.tailrace.cluster.replication.DeletionRule;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.util.ArrayList;
@@ -19,8 +20,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * Deletes garbage from the remote store: objects that the given metadata image does not reference, and that no later
- * image can reference.
+ * Deletes garbage from the remote store: the objects that {@link DeletionRule} releases under the given metadata image.
  *
  * <p>This is safe with an outdated image, so a former leader that still sweeps does no harm. Files whose names are not
  * in Tailrace's format are left alone, and so are the folders of other clusters. Nothing is deleted while the store is {@linkplain StoreAhead ahead}. The methods do
@@ -89,13 +89,9 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
         return ended.size();
     }
 
-    /**
-     * Returns true if the log that owns this folder no longer exists. A generation above the image's version means that
-     * the log was created after the image, so its folder must stay.
-     */
     private boolean hasEnded(LogFolder log) {
-        RemoteLog current = image.remote().log(log.topicId(), log.partition());
-        return log.generation() <= image.version() && (current == null || current.generation() != log.generation());
+        return DeletionRule.hasEnded(
+                log.generation(), image.remote().log(log.topicId(), log.partition()), image.version());
     }
 
     /**
@@ -135,24 +131,16 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
             spans.forEach(span -> byEnd.put(span.endOffset(), span));
             Map<RemoteSpan, Tally> tallies = new HashMap<>();
             boolean isComplete = pass.run(leaf -> {
-                if (leaf.endOffset() <= log.startOffset()) {
-                    return true;
-                }
-                if (leaf.endOffset() > log.endOffset()) {
-                    // The object lies beyond the end of the remote log. Keep it if the current leader has uploaded it,
-                    // because that leader may be about to register it.
-                    return leaf.leaderEpoch() < leaderEpoch;
-                }
                 Map.Entry<Long, RemoteSpan> next = byEnd.ceilingEntry(leaf.endOffset());
-                if (next == null || next.getValue().startOffset() >= leaf.endOffset()) {
-                    return false; // an earlier pass of this loop has already checked the object
+                // An object within the log has no place here if an earlier pass of this loop has checked it.
+                RemoteSpan place =
+                        next == null || next.getValue().startOffset() >= leaf.endOffset() ? null : next.getValue();
+                boolean isGarbage = DeletionRule.isGarbage(
+                        log, leaderEpoch, leaf.endOffset(), leaf.leaderEpoch(), place, span -> leaf.name().equals(LogFolder.leaf(span)));
+                if (!isGarbage && place != null) {
+                    tallies.computeIfAbsent(place, first -> new Tally()).add(leaf);
                 }
-                RemoteSpan span = next.getValue();
-                boolean isOrphan = !span.isGroup() && !leaf.name().equals(LogFolder.leaf(span));
-                if (!isOrphan) {
-                    tallies.computeIfAbsent(span, first -> new Tally()).add(leaf);
-                }
-                return isOrphan;
+                return isGarbage;
             });
             if (!isComplete) {
                 return new Result(false, missing);

@@ -4,30 +4,23 @@ package io.tailrace.broker.tiered;
 import io.tailrace.cluster.bus.DescribeSegments;
 import io.tailrace.cluster.config.RemoteStorageConfig;
 import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.replication.DeletionRule;
 import io.tailrace.log.LogConfig.RetentionConfig;
 import io.tailrace.log.retention.RetainedSegment;
 import io.tailrace.log.retention.RetentionPolicy;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Decides which records of a tiered partition have expired, and which segments to upload.
+ * Decides which segments of a tiered partition to upload.
  *
  * @param local the leader's local segments from the end offset of {@code remote} on, so that no bytes are counted both
  *     as remote and as local
  */
 record TieringPlan(RemoteLog remote, DescribeSegments.Reply local, RemoteStorageConfig config, long nowMs) {
-    /**
-     * Returns the log start offset that results from applying retention to the remote and the local records together.
-     */
-    long startOffset() {
-        List<RetainedSegment> all = new ArrayList<>();
-        remote.spans()
-                .forEach(it -> all.add(
-                        new RetainedSegment(it.startOffset(), it.endOffset(), it.bytes(), it.maxTimestampMs())));
-        all.addAll(local.segments());
-        int count = expired(all, config.total());
-        return count == 0 ? remote.startOffset() : all.get(count - 1).endOffset();
+    /** Returns the log start offset that {@link DeletionRule#logStart} allows. */
+    long startOffset(boolean isRestoring) {
+        return DeletionRule.logStart(
+                remote, local.segments(), local.localStartOffset(), local.highWatermark(), config.total(), isRestoring, nowMs);
     }
 
     /** Returns true if records are missing between the remote log and the local one. No upload can then continue. */

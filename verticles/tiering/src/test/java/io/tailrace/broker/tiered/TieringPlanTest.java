@@ -34,18 +34,18 @@ class TieringPlanTest {
     /** KAFKA-20732 and KAFKA-17062. */
     @Test
     void retentionCountsEachByteOnce() {
-        assertThat(plan("retention.bytes", "351").startOffset()).isZero();
-        assertThat(plan("retention.bytes", "350").startOffset()).isEqualTo(10);
-        assertThat(plan("retention.bytes", "150").startOffset())
+        assertThat(plan("retention.bytes", "351").startOffset(false)).isZero();
+        assertThat(plan("retention.bytes", "350").startOffset(false)).isEqualTo(10);
+        assertThat(plan("retention.bytes", "150").startOffset(false))
                 .as("also before the upload")
                 .isEqualTo(30);
     }
 
     @Test
     void retentionByTimeIgnoresTheLocalRetention() {
-        assertThat(plan("retention.ms", "7999", "local.retention.ms", "1").startOffset())
+        assertThat(plan("retention.ms", "7999", "local.retention.ms", "1").startOffset(false))
                 .isEqualTo(20);
-        assertThat(plan("retention.ms", "1", "cleanup.policy", "").startOffset())
+        assertThat(plan("retention.ms", "1", "cleanup.policy", "").startOffset(false))
                 .isZero();
     }
 
@@ -55,7 +55,7 @@ class TieringPlanTest {
         assertThat(plan().hasGap()).isFalse();
         localStart = 26;
         assertThat(plan().hasGap()).isTrue();
-        assertThat(plan().startOffset()).isZero();
+        assertThat(plan().startOffset(false)).isZero();
     }
 
     @Test

@@ -1,34 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.tailrace.broker.log;
+package io.tailrace.cluster.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.replication.DeletionRule.LocalCopy;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The remote log has the offsets from 10 to 50. */
-class LocalDeletionTest {
+class DeletionRuleTest {
     private static final RemoteLog REMOTE = new RemoteLog(1, 10, 50, 0, List.of());
 
     @Test
     void onlyCommittedRecordsBelowTheRecordedStartGoWithoutACheck() {
-        assertThat(LocalDeletion.orderedEnd(REMOTE, 90)).isEqualTo(10);
-        assertThat(LocalDeletion.orderedEnd(REMOTE, 5)).isEqualTo(5);
+        assertThat(DeletionRule.orderedEnd(REMOTE, 90)).isEqualTo(10);
+        assertThat(DeletionRule.orderedEnd(REMOTE, 5)).isEqualTo(5);
     }
 
     @Test
     void neededRecordsStayUnlessTheDiskIsLow() {
-        assertThat(LocalDeletion.releasedEnd(REMOTE, 20, false)).isEqualTo(20);
-        assertThat(LocalDeletion.releasedEnd(REMOTE, 20, true)).isEqualTo(50);
-        assertThat(LocalDeletion.releasedEnd(REMOTE, Long.MAX_VALUE, false)).isEqualTo(50);
+        assertThat(DeletionRule.releasedEnd(REMOTE, 20, false)).isEqualTo(20);
+        assertThat(DeletionRule.releasedEnd(REMOTE, 20, true)).isEqualTo(50);
+        assertThat(DeletionRule.releasedEnd(REMOTE, Long.MAX_VALUE, false)).isEqualTo(50);
     }
 
     @Test
     void theUploadedRecordsBeforeAHoleGoAfterAFullCheck() {
-        LocalDeletion rule = new LocalDeletion(REMOTE, 90, 0, 70, false, 0, false);
+        LocalCopy rule = new LocalCopy(REMOTE, 90, 0, 70, false, 0, false);
 
         assertThat(rule.unwantedEnd()).isEqualTo(50);
         assertThat(rule.needsFullCheck()).isTrue();
@@ -52,8 +53,8 @@ class LocalDeletionTest {
             boolean isDiskLow,
             long unwantedEnd,
             boolean needsFullCheck) {
-        LocalDeletion rule =
-                new LocalDeletion(REMOTE, highWatermark, expiredEnd, -1, isLeading, leaderStart, isDiskLow);
+        LocalCopy rule =
+                new LocalCopy(REMOTE, highWatermark, expiredEnd, -1, isLeading, leaderStart, isDiskLow);
 
         assertThat(rule.unwantedEnd()).as(name).isEqualTo(unwantedEnd);
         assertThat(rule.needsFullCheck()).isEqualTo(needsFullCheck);
