@@ -174,6 +174,43 @@ class DamagedTransactionIndexTest {
     }
 
     @Test
+    void damageDoesNotPassAMoveUnnoticed() {
+        Path target = Path.of("/other");
+        write(12);
+        List<AbortedTransaction> expected = aborted();
+        shard.close();
+        shard = ShardLog.open(
+                LogDirectories.open(disk, List.of(ROOT, target)), ShardLogConfig.of(0), partition -> true, SMALL, 0);
+        log = shard.partition(T0).orElseThrow();
+        assertThat(aborted()).isEqualTo(expected);
+        apply(Damage.PRODUCER_CHANGED, files(".txnindex").getFirst());
+
+        shard.moves().want(T0, target);
+        for (CopyTicket piece = shard.moves().next(700);
+                !piece.isEmpty();
+                piece = shard.moves().next(700)) {
+            piece.copy();
+            shard.moves().copied(piece);
+        }
+        Logs.commit(shard);
+
+        assertThat(log.logDirectory()).isEqualTo(target);
+        assertThat(aborted()).isEqualTo(expected);
+    }
+
+    @Test
+    void aRebuildNeedsNoSpace() {
+        write(12);
+        List<AbortedTransaction> expected = aborted();
+        shard.close();
+        apply(Damage.REMOVED, files(".txnindex").getFirst());
+        reopen();
+        disk.capacityBytes(disk.usedBytes());
+
+        assertThat(aborted()).isEqualTo(expected);
+    }
+
+    @Test
     void aPowerCutDuringARebuildLosesNoEntry() {
         write(12);
         List<AbortedTransaction> expected = aborted();

@@ -132,7 +132,13 @@ class DeletionRulePropertyTest {
         private void deleteLocalCopy() {
             long committed = anyOffset();
             LocalCopy rule = new LocalCopy(
-                    remote(), committed, anyOffset(), anyOffset(), random.nextBoolean(), anyOffset(), random.nextBoolean());
+                    remote(),
+                    committed,
+                    anyOffset(),
+                    anyOffset(),
+                    random.nextBoolean(),
+                    anyOffset(),
+                    random.nextBoolean());
             long foundEnd = Math.max(localStart, remote().startOffset());
             while (foundEnd < highWatermark && isInStore(foundEnd)) {
                 foundEnd++;

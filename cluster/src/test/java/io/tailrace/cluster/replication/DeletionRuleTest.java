@@ -53,8 +53,7 @@ class DeletionRuleTest {
             boolean isDiskLow,
             long unwantedEnd,
             boolean needsFullCheck) {
-        LocalCopy rule =
-                new LocalCopy(REMOTE, highWatermark, expiredEnd, -1, isLeading, leaderStart, isDiskLow);
+        LocalCopy rule = new LocalCopy(REMOTE, highWatermark, expiredEnd, -1, isLeading, leaderStart, isDiskLow);
 
         assertThat(rule.unwantedEnd()).as(name).isEqualTo(unwantedEnd);
         assertThat(rule.needsFullCheck()).isEqualTo(needsFullCheck);

@@ -72,7 +72,8 @@ final class TieredLogs {
             return;
         }
         PartitionLog log = partition.log();
-        if (DeletionRule.mustRestart(remote, log.logStartOffset(), log.logEndOffset(), log::latestEpoch, log::epochAt)) {
+        if (DeletionRule.mustRestart(
+                remote, log.logStartOffset(), log.logEndOffset(), log::latestEpoch, log::epochAt)) {
             LOG.warn(
                     "{}: the local log ends at {} and {} the remote store; it restarts at {}",
                     log.topicPartition(),
@@ -143,11 +144,7 @@ final class TieredLogs {
                         confirming.remove(key);
                         // The store reports its failures, and the next round tries again.
                         if (confirmed.succeeded() && confirmed.result() > from && !isStopped) {
-                            onConfirmed(
-                                    partition,
-                                    remote.generation(),
-                                    holeEnd,
-                                    rule.deletableEnd(confirmed.result()));
+                            onConfirmed(partition, remote.generation(), holeEnd, rule.deletableEnd(confirmed.result()));
                         }
                     }));
         }

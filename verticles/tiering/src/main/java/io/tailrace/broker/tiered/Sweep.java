@@ -136,7 +136,8 @@ record Sweep(ClusterFolder folder, ClusterImage image) {
                 RemoteSpan place =
                         next == null || next.getValue().startOffset() >= leaf.endOffset() ? null : next.getValue();
                 boolean isGarbage = DeletionRule.isGarbage(
-                        log, leaderEpoch, leaf.endOffset(), leaf.leaderEpoch(), place, span -> leaf.name().equals(LogFolder.leaf(span)));
+                        log, leaderEpoch, leaf.endOffset(), leaf.leaderEpoch(), place, span -> leaf.name()
+                                .equals(LogFolder.leaf(span)));
                 if (!isGarbage && place != null) {
                     tallies.computeIfAbsent(place, first -> new Tally()).add(leaf);
                 }

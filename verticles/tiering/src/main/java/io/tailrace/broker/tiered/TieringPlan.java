@@ -20,7 +20,13 @@ record TieringPlan(RemoteLog remote, DescribeSegments.Reply local, RemoteStorage
     /** Returns the log start offset that {@link DeletionRule#logStart} allows. */
     long startOffset(boolean isRestoring) {
         return DeletionRule.logStart(
-                remote, local.segments(), local.localStartOffset(), local.highWatermark(), config.total(), isRestoring, nowMs);
+                remote,
+                local.segments(),
+                local.localStartOffset(),
+                local.highWatermark(),
+                config.total(),
+                isRestoring,
+                nowMs);
     }
 
     /** Returns true if records are missing between the remote log and the local one. No upload can then continue. */
