@@ -33,6 +33,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
+import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
@@ -183,9 +184,9 @@ final class ZoneTrafficIT {
                     "sharers", rack, sharer::metrics, () -> sharer.poll(POLL).count(), sharer::close));
         }
         awaitAssignments(admin, List.of("consumers"), List.of("sharers"));
-        printLeaders(admin);
+        assertEvenLeaders(admin);
         produce(bootstrap, false);
-        printLeaders(admin);
+        assertEvenLeaders(admin);
         List<Double> shares = List.of(
                 bytes("consumers", true) / bytes("consumers", false), bytes("sharers", true) / bytes("sharers", false));
         System.out.printf(
@@ -195,13 +196,21 @@ final class ZoneTrafficIT {
         return shares;
     }
 
-    /** The figures are comparable only if each rack leads a third of the partitions. */
-    private static void printLeaders(Admin admin) {
-        System.out.println("zones: leaders (preferred) "
-                + ClusterProcesses.describe(admin, TOPIC).partitions().stream()
-                        .map(it -> it.leader().id() + " ("
-                                + it.replicas().getFirst().id() + ")")
-                        .toList());
+    /**
+     * An overloaded node can be fenced despite its long session. Its leaders then move or are placed elsewhere, and with all
+     * leaders in one rack, two thirds of the bytes cross racks under any balanced assignment.
+     */
+    private static void assertEvenLeaders(Admin admin) {
+        List<TopicPartitionInfo> partitions = ClusterProcesses.describe(admin, TOPIC).partitions();
+        assertThat(partitions)
+                .as("the measurement needs the preferred leaders")
+                .allMatch(it -> it.replicas().getFirst().equals(it.leader()));
+        for (String rack : RACKS) {
+            assertThat(partitions)
+                    .as("the measurement needs a third of the leaders in rack " + rack)
+                    .filteredOn(it -> rack(it.leader().id()).equals(rack))
+                    .hasSize(PARTITIONS / RACKS.size());
+        }
     }
 
     private void consume(String bootstrap, String group, String rack, boolean namesRack) {
