@@ -201,7 +201,8 @@ final class ZoneTrafficIT {
      * leaders in one rack, two thirds of the bytes cross racks under any balanced assignment.
      */
     private static void assertEvenLeaders(Admin admin) {
-        List<TopicPartitionInfo> partitions = ClusterProcesses.describe(admin, TOPIC).partitions();
+        List<TopicPartitionInfo> partitions =
+                ClusterProcesses.describe(admin, TOPIC).partitions();
         assertThat(partitions)
                 .as("the measurement needs the preferred leaders")
                 .allMatch(it -> it.replicas().getFirst().equals(it.leader()));

@@ -18,10 +18,12 @@ import io.tailrace.broker.net.KafkaListener;
 import io.tailrace.broker.net.RawClient;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.time.Duration;
@@ -54,6 +56,7 @@ import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
@@ -61,6 +64,8 @@ import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
@@ -94,6 +99,13 @@ final class SharedAddressIT {
     /** The port of node 0, which does not exist. */
     private static final int FIRST_PORT = FreePorts.inARow(4);
 
+    /** The same for the listener with SASL, whose own port follows the range. */
+    private static final int FIRST_LOGIN_PORT = FreePorts.inARow(5);
+
+    private static final int CLUSTER_PORT = FreePorts.inARow(12);
+    private static final int STATELESS = 4;
+    private static final String PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required ";
+
     private static final Logger LISTENER_LOG = (Logger) LoggerFactory.getLogger(KafkaListener.class);
     private static final Queue<String> LINES = new ConcurrentLinkedQueue<>();
     private static final AppenderBase<ILoggingEvent> APPENDER = new AppenderBase<>() {
@@ -119,9 +131,8 @@ final class SharedAddressIT {
         Certificates certificates = new Certificates(dir);
         identity = certificates.identity("alice");
         trusted = certificates.trusting("trusted", identity);
-        int clusterPort = FreePorts.inARow(9);
         nodes = IntStream.rangeClosed(1, 3)
-                .mapToObj(id -> CompletableFuture.supplyAsync(() -> node(id, clusterPort), Thread::startVirtualThread))
+                .mapToObj(id -> CompletableFuture.supplyAsync(() -> node(id), Thread::startVirtualThread))
                 .toList()
                 .stream()
                 .map(CompletableFuture::join)
@@ -133,6 +144,7 @@ final class SharedAddressIT {
                             new NewTopic("spread", spread),
                             new NewTopic("guarded", spread),
                             new NewTopic("written", spread),
+                            new NewTopic("metered", Map.of(0, List.of(2))),
                             new NewTopic("large", Map.of(0, List.of(2, 1, 3)))
                                     .configs(Map.of("min.insync.replicas", "3"))))
                     .all()
@@ -152,18 +164,22 @@ final class SharedAddressIT {
         }
     }
 
-    private static BrokerFixture node(int id, int clusterPort) {
+    private static BrokerFixture node(int id) {
         String host = "127.0.0.1" + id;
         String settings = String.join(
                 "\n",
                 "node.id " + id,
+                "node.storage " + (id == STATELESS ? "none" : "partitions"),
                 "shards 1",
                 "broker.rack rack-" + id,
                 "listeners PLAINTEXT://127.0.0.1:" + FreePorts.one() + ",NAME://" + host + ":" + NAME_PORT + ",PORT://"
-                        + host + ":" + BOOTSTRAP_PORT,
-                "listener.security.protocol.map PLAINTEXT:PLAINTEXT,NAME:SSL,PORT:PLAINTEXT",
+                        + host + ":" + BOOTSTRAP_PORT + ",LOGIN://" + host + ":" + (FIRST_LOGIN_PORT + 4),
+                "listener.security.protocol.map PLAINTEXT:PLAINTEXT,NAME:SSL,PORT:PLAINTEXT,LOGIN:SASL_PLAINTEXT",
                 "shared.listeners NAME://node-{id}.kafka.test:9094,PORT://" + ENTRY + ":" + FIRST_PORT + "-"
-                        + (FIRST_PORT + 3),
+                        + (FIRST_PORT + 3) + ",LOGIN://" + ENTRY + ":" + FIRST_LOGIN_PORT + "-"
+                        + (FIRST_LOGIN_PORT + 3),
+                "listener.name.login.sasl.enabled.mechanisms PLAIN",
+                "listener.name.login.plain.sasl.jaas.config " + PLAIN + "user_bob=\"secret\";",
                 "proxy.protocol.listeners NAME,PORT,HTTP",
                 "proxy.protocol.trusted.addresses 127.0.0.48/30",
                 "proxy.protocol.timeout.ms 3000",
@@ -178,12 +194,14 @@ final class SharedAddressIT {
                 "audit.enable true",
                 "http.host " + host,
                 "http.port " + HTTP_PORT,
-                "cluster.listener 127.0.0.1:" + (clusterPort + 3 * (id - 1)),
+                "cluster.listener 127.0.0.1:" + (CLUSTER_PORT + 3 * (id - 1)),
                 "cluster.secret the-secret-of-a-test-cluster",
                 "broker.session.timeout.ms 60000",
-                "controller.quorum.bootstrap.servers 127.0.0.1:" + clusterPort + ",127.0.0.1:" + (clusterPort + 3)
-                        + ",127.0.0.1:" + (clusterPort + 6));
-        return BrokerFixture.start(dir.resolve("data" + id), settings.split("\\s"));
+                "controller.quorum.bootstrap.servers 127.0.0.1:" + CLUSTER_PORT + ",127.0.0.1:" + (CLUSTER_PORT + 3)
+                        + ",127.0.0.1:" + (CLUSTER_PORT + 6));
+        return BrokerFixture.start(
+                dir.resolve("data" + id),
+                settings.lines().flatMap(it -> Arrays.stream(it.split(" ", 2))).toArray(String[]::new));
     }
 
     private static AclBinding allow(String principal) {
@@ -289,6 +307,80 @@ final class SharedAddressIT {
         SSLContext withoutKey = context(false);
         assertThatThrownBy(() -> addresses(byName(withoutKey, socket(CLIENT, NAME_PORT), "node-2.kafka.test")))
                 .isInstanceOf(IOException.class);
+    }
+
+    @Test
+    void theTargetRequiresALogin() throws Exception {
+        assertThatThrownBy(() -> leaders(raw(socket(CLIENT, FIRST_LOGIN_PORT + 2)), "spread"))
+                .isInstanceOfAny(EOFException.class, SocketException.class);
+        try (KafkaProducer<byte[], byte[]> producer = bob("wrong")) {
+            assertThatThrownBy(() -> producer.partitionsFor("metered")).isInstanceOf(SaslAuthenticationException.class);
+        }
+    }
+
+    @Test
+    void theTargetAppliesTheQuotaOfARelayedUser() throws Exception {
+        try (Admin admin = nodes.getFirst().admin()) {
+            admin.alterClientQuotas(List.of(new ClientQuotaAlteration(
+                            new ClientQuotaEntity(Map.of(ClientQuotaEntity.USER, "bob")),
+                            List.of(new ClientQuotaAlteration.Op("producer_byte_rate", 10_000.0)))))
+                    .all()
+                    .get();
+        }
+        try (KafkaProducer<byte[], byte[]> producer = bob("secret")) {
+            eventually(() -> {
+                for (int i = 0; i < 5; i++) {
+                    producer.send(new ProducerRecord<>("metered", new byte[10_000]))
+                            .get();
+                }
+                assertThat(producer.metrics().values())
+                        .anyMatch(it -> it.metricName().name().equals("produce-throttle-time-max")
+                                && (Double) it.metricValue() > 0);
+            });
+            eventually(() -> assertThat(metric(1, "tailrace_relay_connections")).isPositive());
+        }
+    }
+
+    /** Returns a producer that bootstraps at node 2, through node 1. */
+    private static KafkaProducer<byte[], byte[]> bob(String password) {
+        return nodes.getFirst()
+                .producer(
+                        "bootstrap.servers",
+                        ENTRY + ":" + (FIRST_LOGIN_PORT + 2),
+                        "security.protocol",
+                        "SASL_PLAINTEXT",
+                        "sasl.mechanism",
+                        "PLAIN",
+                        "sasl.jaas.config",
+                        PLAIN + "username=\"bob\" password=\"" + password + "\";");
+    }
+
+    @Test
+    void aNodeWithoutStorageAndWithoutAPortRelaysButIsNotListed() throws Exception {
+        String host = "127.0.0.1" + STATELESS;
+        BrokerFixture stateless = node(STATELESS);
+        try {
+            // By name it needs no port, and so it is listed once it has registered.
+            eventually(() -> assertThat(addresses(byName(new Socket(host, NAME_PORT), "kafka.test")))
+                    .contains("node-4.kafka.test:9094"));
+            assertThat(addresses(raw(new Socket(host, BOOTSTRAP_PORT))))
+                    .containsExactly(
+                            ENTRY + ":" + (FIRST_PORT + 1),
+                            ENTRY + ":" + (FIRST_PORT + 2),
+                            ENTRY + ":" + (FIRST_PORT + 3));
+            for (int id = 1; id <= 3; id++) {
+                assertThat(leaders(raw(new Socket(host, FIRST_PORT + id)), "spread"))
+                        .containsExactly(id);
+                assertThat(leaders(byName(new Socket(host, NAME_PORT), "node-" + id + ".kafka.test"), "spread"))
+                        .containsExactly(id);
+            }
+            eventually(() ->
+                    assertThat(metric(STATELESS, "tailrace_relay_connections")).isEqualTo(6));
+        } finally {
+            stateless.close();
+        }
+        eventually(() -> assertThat(addresses(byName(socket(CLIENT, NAME_PORT), "kafka.test")))
+                .hasSize(3));
     }
 
     @Test
