@@ -8,6 +8,7 @@ import io.tailrace.log.epoch.LeaderEpochs;
 import io.tailrace.log.recovery.DurableFile;
 import io.tailrace.log.recovery.LoadedLog;
 import io.tailrace.log.segment.BatchHit;
+import io.tailrace.log.segment.GapMarker;
 import io.tailrace.log.segment.SegmentFiles;
 import io.tailrace.log.segment.Segments;
 import io.tailrace.log.txn.AbortedTransaction;
@@ -16,8 +17,11 @@ import io.tailrace.protocol.record.RecordBatchView;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,9 +53,15 @@ public final class LogPrefix {
     private final RecordBatchView batch = new RecordBatchView();
     private final LeaderEpochs epochs = new LeaderEpochs();
     private final AbortedTransactions aborted = new AbortedTransactions();
+    /** For each producer whose transaction is open at the end of the prefix, the offset of its last record. */
+    private final Map<Long, Long> open = new HashMap<>();
+
     private @Nullable Path temporary;
     private @Nullable DiskFile file;
     private long baseOffset;
+    /** The end of the last batch that begins below {@link #firstBase}. */
+    private long batchesEnd;
+
     private long sizeBytes;
     private int bytesLeftInBatch;
     private boolean keepsBatch;
@@ -97,6 +107,7 @@ public final class LogPrefix {
      */
     public void begin(long startOffset, List<AbortedTransaction> transactions, long nonce) {
         baseOffset = startOffset;
+        batchesEnd = startOffset;
         // The index also gets the transactions whose markers come later, because a log that began after their first
         // record does not know that record. The low stable offset keeps lookups from stopping in this segment.
         transactions.stream()
@@ -130,9 +141,15 @@ public final class LogPrefix {
     private void onHeader(RecordBatchView header) {
         bytesLeftInBatch = header.sizeInBytes();
         keepsBatch = header.nextOffset() <= firstBase;
+        batchesEnd = header.baseOffset() < firstBase ? header.nextOffset() : batchesEnd;
         if (header.baseOffset() < endOffset) {
             lastBatchOffset = header.baseOffset();
             lastBatchCrc = header.crc();
+            if (header.isControl()) {
+                open.remove(header.producerId());
+            } else if (header.isTransactional()) {
+                open.put(header.producerId(), header.lastOffset());
+            }
             if (header.partitionLeaderEpoch() >= 0) {
                 epochs.assign(header.partitionLeaderEpoch(), header.baseOffset());
             }
@@ -155,6 +172,27 @@ public final class LogPrefix {
         if (temporary != null) {
             disk.delete(temporary);
         }
+    }
+
+    /**
+     * Returns the last offset of the records whose transactions have no marker, neither in this prefix nor in the log. A
+     * replica that copied or replayed them would keep its last stable offset there for ever.
+     *
+     * @param minStartOffset the records below this offset stay deleted
+     * @param markersEnd no marker of these transactions can lie at or above this offset
+     */
+    public OptionalLong lastUnfinishedOffset(PartitionLog log, long minStartOffset, long markersEnd) {
+        Map<Long, Long> unfinished = new HashMap<>(open);
+        unfinished.values().removeIf(offset -> offset < minStartOffset);
+        LogState state = log.state();
+        return state.guarded(() -> {
+            state.loaded().segments().walk(endOffset, base -> base < markersEnd && !unfinished.isEmpty(), later -> {
+                if (later.isControl()) {
+                    unfinished.remove(later.producerId());
+                }
+            });
+            return unfinished.values().stream().mapToLong(Long::longValue).max();
+        });
     }
 
     /**
@@ -214,6 +252,10 @@ public final class LogPrefix {
                     disk,
                     directory.resolve(SegmentFiles.name(baseOffset, SegmentFiles.TRANSACTION_INDEX)),
                     aborted.encode().array());
+        }
+        if (batchesEnd < firstBase) {
+            // Compaction has removed these offsets before the topic was tiered. They must not pass for a lost segment.
+            GapMarker.create(disk, directory, batchesEnd, firstBase);
         }
         Path target = directory.resolve(SegmentFiles.name(baseOffset, SegmentFiles.LOG));
         segments.prepend(baseOffset, indexIntervalBytes, () -> disk.rename(source, target));

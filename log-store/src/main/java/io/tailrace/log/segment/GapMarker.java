@@ -20,7 +20,7 @@ public final class GapMarker {
         return SegmentFiles.name(baseOffset, "." + endOffset + SUFFIX);
     }
 
-    static void create(Disk disk, Path directory, long endOffset, long baseOffset) {
+    public static void create(Disk disk, Path directory, long endOffset, long baseOffset) {
         disk.open(directory.resolve(name(endOffset, baseOffset)), Disk.OpenMode.CREATE)
                 .close();
     }

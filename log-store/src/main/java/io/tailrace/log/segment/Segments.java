@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -287,10 +288,11 @@ public final class Segments {
             }
         }
         // A prepended segment repeats the transactions whose markers come later. Consumers expect each one once.
+        // If an attached log has lost such a marker, another producer's marker may have its offset.
         List<AbortedTransaction> sorted = AbortedTransactions.byFirstOffset(found);
         if (sorted.size() > 1) {
-            Set<Long> markers = new HashSet<>();
-            sorted.removeIf(it -> !markers.add(it.lastOffset()));
+            Set<List<Long>> markers = new HashSet<>();
+            sorted.removeIf(it -> !markers.add(List.of(it.producerId(), it.lastOffset())));
         }
         return sorted;
     }
@@ -445,7 +447,14 @@ public final class Segments {
      * records.
      */
     public void walk(long fromOffset, Consumer<RecordBatchView> visitor) {
-        for (int i = Math.max(0, floor(fromOffset)); i < segments.size(); i++) {
+        walk(fromOffset, base -> true, visitor);
+    }
+
+    /** Like {@link #walk(long, Consumer)}, but stops before the first segment whose base offset fails the test. */
+    public void walk(long fromOffset, LongPredicate continuesAt, Consumer<RecordBatchView> visitor) {
+        for (int i = Math.max(0, floor(fromOffset));
+                i < segments.size() && continuesAt.test(segments.get(i).baseOffset());
+                i++) {
             segments.get(i).walk(fromOffset, visitor);
         }
     }

@@ -15,6 +15,7 @@ import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MirrorChange;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.Recall;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.protocol.BackupProtocol;
 import java.io.IOException;
@@ -80,6 +81,7 @@ record TopicRestore(
         TopicImage old = point.catalog().image().topic(topic).orElseThrow();
         checkLag(point.catalog(), old, isPartial).ifPresent(warnings::add);
         Map<String, String> settings = new TreeMap<>(ImportState.ofUsers(old.configs()));
+        settings.remove(Recall.KEY); // it keeps all segments on the nodes, where the topic may not fit
         settings.putAll(request.settings());
         ControllerRequest.NewTopic wanted = newTopic(request, old, settings, live);
         requireRestoringReleases(live);

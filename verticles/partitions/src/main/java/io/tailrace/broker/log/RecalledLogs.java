@@ -9,6 +9,9 @@ import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.log.LogPrefix;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.disk.StorageException;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.WeakHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,6 +20,9 @@ final class RecalledLogs {
     private static final Logger LOG = LoggerFactory.getLogger(RecalledLogs.class);
 
     private final LogHoles holes = new LogHoles();
+
+    /** For each log, the offset of an attached record that cannot be recalled, so that it is not downloaded again. */
+    private final Map<PartitionLog, Long> unfinished = new WeakHashMap<>();
 
     Reply handle(RecallRecords request, HostedPartitions partitions, long nowMs) {
         HostedPartition partition = partitions.find(request.partition(), nowMs);
@@ -36,7 +42,9 @@ final class RecalledLogs {
         }
         try {
             LogPrefix prefix = request.downloaded();
-            LogPrefix.Outcome outcome = prefix == null ? null : prefix.prependTo(log, remote.startOffset());
+            LogPrefix.Outcome outcome = prefix == null || lacksMarker(prefix, log, remote)
+                    ? null
+                    : prefix.prependTo(log, remote.startOffset());
             if (outcome == LogPrefix.Outcome.DIVERGED) {
                 LOG.error("{}: the local log differs from the remote store below its start", log.topicPartition());
                 partitions.foundCorrupt(request.partition(), nowMs);
@@ -51,6 +59,21 @@ final class RecalledLogs {
         }
     }
 
+    /** An attached log ends with its last upload, and so may lack the markers of its last transactions. */
+    private boolean lacksMarker(LogPrefix prefix, PartitionLog log, RemoteLog remote) {
+        long attachedEnd = remote.origins().stream()
+                .mapToLong(RemoteLog.Origin::endOffset)
+                .filter(end -> end >= prefix.endOffset())
+                .min()
+                .orElse(-1);
+        if (attachedEnd < 0 || prefix.endOffset() != log.logStartOffset()) {
+            return false;
+        }
+        OptionalLong offset = prefix.lastUnfinishedOffset(log, remote.startOffset(), attachedEnd);
+        offset.ifPresent(it -> unfinished.put(log, it));
+        return offset.isPresent();
+    }
+
     private Reply describe(HostedPartition partition, RemoteLog remote) {
         PartitionLog log = partition.log();
         long start = log.logStartOffset();
@@ -61,6 +84,14 @@ final class RecalledLogs {
             return new Waiting(
                     "offsets " + remote.endOffset() + " to " + (start - 1)
                             + " are neither in the remote store nor in this log",
+                    true);
+        }
+        long unfinishedOffset = unfinished.getOrDefault(log, -1L);
+        if (unfinishedOffset >= remote.startOffset()) {
+            return new Waiting(
+                    "the attached transaction at offset " + unfinishedOffset
+                            + " has lost its marker, and would stay open in a local log. Cancel the recall, or let"
+                            + " retention or DeleteRecords pass that offset",
                     true);
         }
         if (start > remote.startOffset()) {

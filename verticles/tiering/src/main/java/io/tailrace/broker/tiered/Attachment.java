@@ -10,6 +10,7 @@ import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.cluster.metadata.Recall;
 import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.StoredTopic;
@@ -39,9 +40,9 @@ record Attachment(TieringDependencies dependencies, StoreThreads threads, Folder
     /** Keeps a report within one string of Kafka's protocol. */
     private static final int MAX_LINES = 50;
 
-    /** These settings name nodes of the other cluster. */
+    /** These settings name nodes of the other cluster, or order them to download the topic. */
     private static final List<String> DROPPED =
-            List.of("leader.replication.throttled.replicas", "follower.replication.throttled.replicas");
+            List.of("leader.replication.throttled.replicas", "follower.replication.throttled.replicas", Recall.KEY);
 
     /** Returns the report for the operator. */
     Future<String> run(AttachRequest request) {
