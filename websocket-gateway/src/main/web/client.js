@@ -228,7 +228,7 @@ class Tailrace {
     this.#lost(socket);
     socket.close();
   };
-  #producerId = crypto.getRandomValues(new Uint32Array(4)).join('-');
+  #producerId;
   #nextEpoch = 0;
   /** The last write of each durable stream that has one in flight. */
   #lastWrites = new Map();
@@ -286,17 +286,25 @@ class Tailrace {
     // fetch would resolve the two names with dots as a path.
     if (typeof name !== 'string' || ['', '.', '..'].includes(name)) throw unwritable("name the stream: stream(topic, 'order-17')");
     const route = `streams/${encodeURIComponent(name)}`;
-    return new Stream((query) => this.#streamRequest(topic, `${route}?${query}`), (body, headers) => this.#streamWrite(topic, route, body, headers));
+    return new Stream((query) => this.#streamRequest(topic, `${route}?${query}`), (body, conditions) => this.#streamWrite(topic, route, body, conditions));
   }
 
   /**
    * The client is one producer for all streams, and each write begins a new epoch. A stream therefore detects a retry, and rejects a late copy of an
    * earlier write. That requires the writes to one stream to run one at a time.
+   *
+   * Tries the conditions in order, and resolves to false if none holds.
    */
-  #streamWrite(topic, route, body, headers) {
+  #streamWrite(topic, route, body, conditions) {
     const stream = `${topic}/${route}`;
-    const send = () => this.#streamRequest(topic, route, body, { ...headers, 'producer-id': this.#producerId, 'producer-epoch': String(this.#nextEpoch++), 'producer-seq': '0' });
-    const write = (this.#lastWrites.get(stream) ?? Promise.resolve()).then(send);
+    this.#producerId ??= crypto.getRandomValues(new Uint32Array(4)).join('-');
+    const write = (this.#lastWrites.get(stream) ?? Promise.resolve()).then(async () => {
+      for (const condition of conditions) {
+        const producer = { 'producer-id': this.#producerId, 'producer-epoch': String(this.#nextEpoch++), 'producer-seq': '0' };
+        if (await this.#streamRequest(topic, route, body, { ...condition, ...producer })) return true;
+      }
+      return false;
+    });
     const forget = () => this.#lastWrites.get(stream) === settled && this.#lastWrites.delete(stream);
     const settled = write.then(forget, forget);
     this.#lastWrites.set(stream, settled);
@@ -312,7 +320,7 @@ class Tailrace {
       } catch (failure) {
         // For a creation, not-found means the topic.
         if (failure.code === 'condition-failed' || (failure.code === 'not-found' && !headers['if-none-match'])) return null;
-        if (!['unavailable', 'unknown', 'limit'].includes(failure.code) || performance.now() > deadline) throw failure;
+        if (!['unavailable', 'unknown', 'limit', 'rate-limit'].includes(failure.code) || performance.now() > deadline) throw failure;
       }
       await new Promise((resolve) => setTimeout(resolve, backoffMs));
     }
@@ -320,7 +328,7 @@ class Tailrace {
 
   /** Sends a request for a topic by HTTP, and returns the response's JSON. */
   async #request(topic, route, body) {
-    return (await this.#exchange(topic, route, body)).json;
+    return (await this.#exchange(topic, route, body && JSON.stringify(body))).json;
   }
 
   /** If the server denies the request, it is retried once with a new token. */
@@ -331,9 +339,9 @@ class Tailrace {
     let response = await this.#fetch(path, body, headers, known ?? (await this.#getToken()));
     if (known && [401, 403].includes(response.status)) response = await this.#fetch(path, body, headers, await this.#getToken());
     const { ok, status } = response;
-    const text = await response.text().catch(() => '');
-    const json = parseOrUndefined(text);
-    if (ok && (json || (headers && response.headers.has(VERSION_HEADER)))) return { json, headers: response.headers };
+    const text = await response.text().catch(() => null);
+    const json = parseOrUndefined(text ?? '');
+    if (ok && text !== null && (headers ? response.headers.has(VERSION_HEADER) : json)) return { json, headers: response.headers };
     if (json?.code) throw new TailraceError(json.code, json.retriable, json.text);
     if ([413, 414, 431].includes(status)) throw new TailraceError('too-large', false, `the key, filter or token is too long for the server or its proxy: status ${status}`);
     const code = { 401: 'not-authorized', 403: 'not-authorized', 404: 'unsupported' }[status] ?? 'unavailable';
@@ -345,7 +353,7 @@ class Tailrace {
     // fetch would throw as it does without a network.
     if (token && /[^ -~]/.test(String(token).trim())) return new Response('the token has characters that no token has; it may be an error page', { status: 401 });
     const headers = { ...further, ...(token && { authorization: `Bearer ${token}` }), ...(body && { 'content-type': 'application/json' }) };
-    const request = { method: body ? 'POST' : 'GET', headers, body: body && JSON.stringify(body) };
+    const request = { method: body ? 'POST' : 'GET', headers, body };
     let reason;
     for (const url of new Set([this.#here(), ...this.#urls])) {
       try {
@@ -909,13 +917,16 @@ class Stream {
   /** Appends all messages or none, and creates a missing stream. Resolves to false if the stream does not have `ifVersion`. */
   async append(values, options = {}) {
     check('append', options);
-    if (!Array.isArray(values) || values.length === 0) throw unwritable('append takes an array of messages');
+    if (!Array.isArray(values) || values.length === 0 || values.includes(undefined)) throw unwritable('append takes an array of messages, and undefined is no message');
     const { ifVersion } = options;
     // A version that the application has lost must not turn into a write without a condition.
-    if ('ifVersion' in options && ifVersion !== null && !(ifVersion && typeof ifVersion === 'string')) throw unwritable('ifVersion is the version of a read, or null');
-    const create = () => this.#write(values, { 'if-none-match': '*' });
-    if (ifVersion !== undefined) return Boolean(await (ifVersion === null ? create() : this.#write(values, { 'if-match': ifVersion })));
-    return Boolean((await this.#write(values, {})) ?? (await create()) ?? (await this.#write(values, {})));
+    if ('ifVersion' in options && ifVersion !== null && !(typeof ifVersion === 'string' && /^\w+$/.test(ifVersion))) throw unwritable('ifVersion is the version of a read, or null');
+    // The application may change the values while the write waits.
+    const body = JSON.stringify(values);
+    const ifMissing = { 'if-none-match': '*' };
+    if (ifVersion !== undefined) return this.#write(body, [ifVersion === null ? ifMissing : { 'if-match': ifVersion }]);
+    if (await this.#write(body, [{}, ifMissing, {}])) return true;
+    throw new TailraceError('conflict', true, 'the stream was deleted during the append; nothing was written');
   }
 
   /** Appends the value that `change` computes from the last message. If another writer is faster, `change` runs again. */

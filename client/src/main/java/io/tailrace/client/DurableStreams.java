@@ -81,12 +81,14 @@ public final class DurableStreams<V> {
         return appendIf(name, ABSENT, List.of());
     }
 
-    /** Appends a message, and creates the stream if it is missing. */
+    /** Appends a message, which must not be empty, and creates the stream if it is missing. */
     public Uni<Void> append(String name, V value) {
-        return Uni.createFrom()
-                .deferred(() -> write(appending(name, List.of(value))))
-                .chain(isWritten -> isWritten ? Uni.createFrom().item(true) : appendIf(name, ABSENT, List.of(value)))
-                .chain(isWritten -> isWritten ? Uni.createFrom().voidItem() : append(name, value));
+        return Uni.createFrom().deferred(() -> {
+            StreamRequest append = appending(name, List.of(value));
+            StreamRequest create = StreamRequest.create(topic, name, settings, append.messages())
+                    .withCondition(ABSENT);
+            return bridge.uni(() -> requests.appendOrCreate(append, create)).replaceWithVoid();
+        });
     }
 
     /**

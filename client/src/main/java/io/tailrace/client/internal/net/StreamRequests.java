@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Supplier;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.LeaderNotAvailableException;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
@@ -57,11 +58,28 @@ public final class StreamRequests {
 
     /** Like {@link #send}, for a creation or an append. It waits for the stream's earlier writes. */
     public Future<StreamReply> write(StreamRequest request) {
+        return inOrder(request, () -> sendAsProducer(request));
+    }
+
+    /** Appends, or creates the stream if it is missing. No later write of this client comes between the attempts. */
+    public Future<StreamReply> appendOrCreate(StreamRequest append, StreamRequest create) {
+        return inOrder(append, () -> alternate(append, create));
+    }
+
+    private Future<StreamReply> alternate(StreamRequest first, StreamRequest second) {
+        return sendAsProducer(first)
+                .compose(
+                        reply -> reply.status().isSuccess() ? Future.succeededFuture(reply) : alternate(second, first));
+    }
+
+    private Future<StreamReply> sendAsProducer(StreamRequest request) {
+        return send(request.withProducer(new StreamRequest.Producer(producerId, nextEpoch++, 0)));
+    }
+
+    private Future<StreamReply> inOrder(StreamRequest request, Supplier<Future<StreamReply>> action) {
         List<String> stream = List.of(request.topic(), request.name());
-        Future<StreamReply> write = lastWrites
-                .getOrDefault(stream, Future.succeededFuture())
-                .transform(
-                        earlier -> send(request.withProducer(new StreamRequest.Producer(producerId, nextEpoch++, 0))));
+        Future<StreamReply> write =
+                lastWrites.getOrDefault(stream, Future.succeededFuture()).transform(earlier -> action.get());
         lastWrites.put(stream, write);
         return write.onComplete(done -> lastWrites.remove(stream, write));
     }
