@@ -19,6 +19,11 @@ export function mayOn({ authorizedOperations }, operation) {
   return authorizedOperations?.includes(operation) ?? true;
 }
 
+/** A topic with durable streams takes no other writes. */
+export function mayProduce(topic) {
+  return mayOn(topic, 'write') && !topic.streams;
+}
+
 export function mayCreateTopics() {
   return visitor.createsTopics ?? true;
 }

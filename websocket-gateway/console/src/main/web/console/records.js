@@ -10,7 +10,7 @@ import { divide, parse, suggestion, unsupported } from './filter.js';
 import { count, fromInput, plural, size, toInput } from './format.js';
 import { isBinary, partOf, read } from './formats.js';
 import { Tail } from './live.js';
-import { mayOn } from './permissions.js';
+import { mayProduce } from './permissions.js';
 import { produce } from './produce.js';
 import { complete, recordRow } from './record.js';
 import { save } from './save.js';
@@ -246,7 +246,7 @@ export function records(page, place, topic, known, load) {
   }
 
   function mayWrite() {
-    return mayOn(known(), 'write');
+    return mayProduce(known());
   }
 
   function write(record) {

@@ -9,12 +9,13 @@ import { h, put, refresh } from './dom.js';
 import { count, plural, short, size } from './format.js';
 import { importFile } from './import.js';
 import { movePartitions, progressOf } from './moves.js';
-import { may, mayCreateTopics, mayOn } from './permissions.js';
+import { may, mayCreateTopics, mayOn, mayProduce } from './permissions.js';
 import { produce } from './produce.js';
 import { records } from './records.js';
+import { streams } from './streams.js';
 import { keeps } from './topics.js';
 
-const TABS = [['records', 'Records'], ['consumers', 'Consumers'], ['partitions', 'Partitions'], ['configuration', 'Configuration']];
+const TABS = [['records', 'Records'], ['streams', 'Streams'], ['consumers', 'Consumers'], ['partitions', 'Partitions'], ['configuration', 'Configuration']];
 
 /** Without a leader, no replica is shown as in sync. */
 function replica(node, { isr, leader }) {
@@ -37,18 +38,19 @@ export async function topic(page, id, tab = 'records') {
   let wrote = () => {};
 
   const acts = [
-    mayOn(known, 'write') && ['Write a file', () => importFile(id, known, () => wrote())],
-    mayOn(known, 'alter') && ['Add partitions', addPartitions],
+    mayProduce(known) && ['Write a file', () => importFile(id, known, () => wrote())],
+    mayOn(known, 'alter') && !known.streams && ['Add partitions', addPartitions],
     may('alter') && ['Move partitions', () => movePartitions(known, load)],
     mayCreateTopics() && mayOn(known, 'describe-configs') && ['Copy the topic', () => (location.hash = `#/topics?copy=${name(id)}`)],
     mayOn(known, 'delete') && ['Delete all records', purge],
     mayOn(known, 'delete') && ['Delete the topic', remove, 'bad'],
   ].filter(Boolean);
+  const hasTab = { streams: Boolean(known.streams) && mayOn(known, 'read'), configuration: mayOn(known, 'describe-configs') };
   put(page.main,
     h('div', { class: 'toolbar' }, h('h1', { class: 'mono' }, id), facts, h('span', { class: 'grow' }),
-      mayOn(known, 'write') && button('Produce', { name: 'send', kind: 'primary', title: 'c', 'data-key': 'c', onclick: () => produce(id, known.partitions, {}, () => wrote()) }),
+      mayProduce(known) && button('Produce', { name: 'send', kind: 'primary', title: 'c', 'data-key': 'c', onclick: () => produce(id, known.partitions, {}, () => wrote()) }),
       acts.length > 0 && menu('More', acts)),
-    h('nav', { class: 'tabs', 'aria-label': 'About this topic' }, TABS.filter(([key]) => key !== 'configuration' || mayOn(known, 'describe-configs')).map(([key, text]) => h('a', { href: `#/topics/${name(id)}/${key}`, 'aria-current': key === tab ? 'page' : null }, text))),
+    h('nav', { class: 'tabs', 'aria-label': 'About this topic' }, TABS.filter(([key]) => hasTab[key] ?? true).map(([key, text]) => h('a', { href: `#/topics/${name(id)}/${key}`, 'aria-current': key === tab ? 'page' : null }, text))),
     content);
 
   function look() {
@@ -64,6 +66,7 @@ export async function topic(page, id, tab = 'records') {
 
   look();
   if (tab === 'partitions') partitions();
+  else if (tab === 'streams') streams(page, content, id);
   else if (tab === 'consumers') consumers(page, content, id, mayOn(known, 'read'));
   else if (tab === 'configuration') put(content, configTable(page, `topics/${name(id)}/configs`, { canSet: () => mayOn(known, 'alter-configs') }));
   else wrote = records(page, content, id, () => known, load).wrote;

@@ -6,6 +6,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.kafka.AdminException;
@@ -139,6 +140,7 @@ final class TopicPages {
             return Row.of(topic, sample)
                     .json(ask.visitor())
                     .put("set", topic.configs().size())
+                    .put("streams", StreamTopics.isEnabled(topic.configs()))
                     .put("partitionList", partitions);
         });
         return described.compose(

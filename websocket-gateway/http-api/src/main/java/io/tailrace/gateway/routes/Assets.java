@@ -90,6 +90,7 @@ public final class Assets {
             "settings-store.js",
             "settings.js",
             "share.js",
+            "streams.js",
             "subject.js",
             "subjects.js",
             "table.js",
