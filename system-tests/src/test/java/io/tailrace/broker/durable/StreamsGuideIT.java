@@ -13,6 +13,7 @@ final class StreamsGuideIT {
     @Test
     void allExamplesWork() throws Exception {
         try (Guide guide = Guide.open("durable-streams.md")) {
+            guide.follow("## A page that survives a reload");
             guide.follow("## Write and resume a stream");
             guide.follow("## Write only if a key is unchanged");
             guide.follow("## The topic");
