@@ -1586,6 +1586,7 @@ export const tailrace = {
   publish: (topic, value, options) => (shared ??= connect()).publish(topic, value, options),
   presence: (topic, options) => (shared ??= connect()).presence(topic, options),
   get: (topic, key) => (shared ??= connect()).get(topic, key),
+  stream: (topic, name) => (shared ??= connect()).stream(topic, name),
   onState: (listener) => (shared ??= connect()).onState(listener),
   get state() {
     return shared?.state ?? 'idle';
