@@ -33,7 +33,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.config.ConfigResource;
@@ -146,6 +148,7 @@ final class EverythingRun {
         Path keystore = SecuredCluster.createKeystore(dir);
         List<Activity> activities;
         Map<String, Object> original;
+        Map<TopicPartition, Long> uploaded;
         try (SecuredCluster cluster =
                 new SecuredCluster(dir.resolve("cluster"), referee, keystore, racks, NODES, settings)) {
             activities = activities(cluster, options);
@@ -154,17 +157,23 @@ final class EverythingRun {
                     cluster.processes.dumpThreads();
                     return;
                 }
+                uploaded = referee.retry(
+                        "the uploads are known",
+                        () -> cluster.offsets(
+                                LogActivity.PARTITIONS, OffsetSpec.latestTiered(), IsolationLevel.READ_UNCOMMITTED));
                 original = lastBackup(cluster, activities);
             } finally {
                 cluster.checkLogs();
             }
         }
+        String folder = minio.list(SecuredCluster.REMOTE_BUCKET).firstKey().split("/")[0];
         List<String> newRacks = List.of("a", "b", "c");
         try (SecuredCluster restored =
                 new SecuredCluster(dir.resolve("restored"), referee, keystore, newRacks, RESTORED_NODES, settings)) {
             try {
                 restore(restored);
                 compare("the restored cluster", original, facts(restored, activities));
+                attach(restored, folder, uploaded, original);
                 new ClusterStatus(restored).awaitClean();
             } finally {
                 restored.checkLogs();
@@ -347,6 +356,40 @@ final class EverythingRun {
         }
         restored.startFounders();
         new ClusterStatus(restored).awaitWhole();
+    }
+
+    /** Attaches the old cluster's objects under other names. They must have all records up to the last uploaded offsets. */
+    private void attach(
+            SecuredCluster cluster, String folder, Map<TopicPartition, Long> uploaded, Map<String, Object> original)
+            throws Exception {
+        String prefix = "attached-";
+        for (String topic : List.of(LogActivity.ORDERS, LogActivity.PAYMENTS)) {
+            referee.say(referee.retry(
+                            topic + " is attached",
+                            () -> cluster.command(
+                                    "tiering",
+                                    "attach",
+                                    topic,
+                                    "--from",
+                                    folder,
+                                    "--as",
+                                    prefix + topic,
+                                    "--no-retention"))
+                    .strip());
+        }
+        List<TopicPartition> partitions = uploaded.keySet().stream()
+                .map(it -> new TopicPartition(prefix + it.topic(), it.partition()))
+                .toList();
+        Map<String, Object> attached = new TreeMap<>();
+        records(cluster, partitions).forEach((name, record) -> attached.put(name.replace(prefix, ""), record));
+        Map<String, Object> expected = new TreeMap<>();
+        uploaded.forEach((partition, last) -> original.forEach((name, record) -> {
+            if (name.startsWith("record " + partition + "@")
+                    && (attached.containsKey(name) || Long.parseLong(name.split("@")[1]) <= last)) {
+                expected.put(name, record);
+            }
+        }));
+        compare("the attached topics", expected, attached);
     }
 
     private List<String> topics(SecuredCluster cluster) throws InterruptedException {
