@@ -19,7 +19,7 @@ import java.util.zip.CRC32;
 
 /**
  * Decides when the controller spreads the replicas of existing partitions over the racks: once for each layout of nodes
- * and racks. Doing it all the time would undo the placements of operators.
+ * and racks, and again after it has itself crowded a rack. Doing it all the time would undo the placements of operators.
  *
  * <p>The cluster-wide setting {@value #KEY} holds a checksum of the layout for which that was done last. It is a
  * setting rather than a record type, so that earlier releases can still read the log.
@@ -67,6 +67,14 @@ public final class RackSpread {
         newLayout(draft.image())
                 .ifPresent(layout -> draft.emitEach(
                         List.of(new ConfigChanged(ConfigTarget.brokerDefaults(), Map.of(KEY, layout), List.of()))));
+    }
+
+    /** Records that the replicas must be spread again for the same layout, unless an operator has turned that off. */
+    static void repeat(Draft draft) {
+        String stored = draft.image().configs(ConfigTarget.brokerDefaults()).get(KEY);
+        if (stored != null && !stored.strip().equalsIgnoreCase(OFF)) {
+            draft.emit(new ConfigChanged(ConfigTarget.brokerDefaults(), Map.of(), List.of(KEY)));
+        }
     }
 
     /**

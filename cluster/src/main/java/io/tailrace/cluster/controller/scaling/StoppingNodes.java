@@ -172,6 +172,10 @@ public final class StoppingNodes {
                     .map(it -> new ConfigChanged(
                             ConfigTarget.broker(it), Map.of(ScalingNodes.KEY, ScalingNodes.JOINING), List.of()))
                     .toList());
+            if (copies.stream().anyMatch(it -> nodes.racks()
+                    .areReplicasAtRisk(it.replicas().orElseThrow()))) {
+                RackSpread.repeat(draft);
+            }
         }
     }
 
@@ -189,8 +193,9 @@ public final class StoppingNodes {
         }
         Optional<Integer> away =
                 behind.stream().filter(it -> !nodes.takers().contains(it)).findFirst();
+        // The rack of the replaced node is free, and is the best place for its replica.
         OptionalInt taker = nodes.taker(
-                target,
+                target.stream().filter(it -> !away.equals(Optional.of(it))).toList(),
                 nodes.bytes(topic, partition.index()),
                 Comparator.<Integer>comparingInt(nodes::replicas).thenComparingInt(it -> it));
         if (away.isEmpty()

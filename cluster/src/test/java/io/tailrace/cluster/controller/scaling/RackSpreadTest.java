@@ -78,6 +78,43 @@ class RackSpreadTest {
     }
 
     @Test
+    void replicasThatLetANodeStopAreSpreadAgain() {
+        ScaledCluster cluster = cluster("abcb");
+        grow(cluster, "abcb", true);
+
+        stopNode3WithoutNode1(cluster);
+        assertThat(atRisk(cluster)).isPositive();
+
+        cluster.changeController();
+        cluster.silent.clear();
+        cluster.join(1, 3);
+        cluster.settle();
+        assertSurvivesAnyRack(cluster, "abcb");
+    }
+
+    @Test
+    void aReplicaThatLetsANodeStopStaysInItsRackIfItCan() {
+        ScaledCluster cluster = cluster("abcab");
+        grow(cluster, "abcab", true);
+
+        stopNode3WithoutNode1(cluster);
+
+        assertThat(cluster.copies).isNotEmpty();
+        assertThat(atRisk(cluster)).isZero();
+    }
+
+    private static void stopNode3WithoutNode1(ScaledCluster cluster) {
+        cluster.copies.clear();
+        cluster.silent.addAll(List.of(1, 3));
+        cluster.harness.ask(new FenceBroker(1, cluster.harness.broker(1).epoch(), true));
+        for (int i = 0; i < 10; i++) {
+            cluster.beat(cluster.harness.broker(3), true);
+            cluster.tick();
+            cluster.catchUp();
+        }
+    }
+
+    @Test
     void twoRacksAreReportedAndCopyNothingAgain() {
         ScaledCluster cluster = cluster("aaabb");
         grow(cluster, "aaabb", true);
