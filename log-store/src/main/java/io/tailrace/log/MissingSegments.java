@@ -15,11 +15,15 @@ public final class MissingSegments {
     /** The result for an offset that is in no hole. */
     public static final long NONE = -1;
 
+    /** A segment that covers more offsets may be followed by an intended gap. A log loses its markers when it moves. */
+    private static final long MAX_SEGMENT_OFFSETS = Integer.MAX_VALUE / 4;
+
     private MissingSegments() {}
 
     /**
-     * Returns the end of the hole in which an offset lies, or {@link #NONE}. Only compaction and a marked gap let a
-     * sealed segment end before the next one begins, so a log that has compacted records never reports a hole.
+     * Returns the end of the hole in which an offset lies, or {@link #NONE}. Only a very wide gap lets a sealed segment
+     * end before the next one begins. Compaction keeps the header of a segment's last batch, and a copy that skips
+     * offsets has the gap inside a segment.
      */
     public static long holeEnd(PartitionLog log, long offset) {
         LogState state = log.state();
@@ -28,8 +32,7 @@ public final class MissingSegments {
             int index = segments.floor(offset);
             if (offset < state.logStartOffset()
                     || index < 0
-                    || index == segments.all().size() - 1
-                    || state.cleaning().cleanedEndOffset() > state.logStartOffset()) {
+                    || index == segments.all().size() - 1) {
                 return NONE;
             }
             long end = segments.upperBound(index);
@@ -38,7 +41,8 @@ public final class MissingSegments {
                 range.file().release();
                 return NONE;
             }
-            return hasGapMarker(state, end) ? NONE : end;
+            boolean isWide = end - segments.all().get(index).baseOffset() > MAX_SEGMENT_OFFSETS;
+            return isWide || hasGapMarker(state, end) ? NONE : end;
         });
     }
 

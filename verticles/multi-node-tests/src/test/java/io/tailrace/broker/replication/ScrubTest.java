@@ -89,6 +89,24 @@ class ScrubTest {
     }
 
     @Test
+    void aFollowerCopiesARemovedMiddleSegmentAgain() throws Exception {
+        PartitionKey key = topic("holed", NODES);
+        List<String> sent = fill(key);
+        Path segment = files(3, key).resolve("00000000000000000003.log");
+        crash(3);
+        Files.delete(segment);
+
+        nodes.put(3, new TestNode(3, directory.resolve("node-3"), controller, wire));
+
+        until(() -> Files.exists(segment) && damage(3, key).isEmpty() && inSync(key) == 3);
+        crash(1);
+        crash(2);
+        controller.fence(3, false);
+        until(() -> controller.partition(key.topic()).leader() == 3);
+        until(() -> nodes.get(3).consumed(key).equals(sent));
+    }
+
+    @Test
     void aLeaderGivesWayToOneWhoseLogIsSound() throws Exception {
         PartitionKey key = topic("led", NODES);
         List<String> sent = fill(key);

@@ -37,6 +37,7 @@ final class FailureReports {
     private final Context shard;
     private final ControllerClient controller;
     private final int nodeId;
+    private final LogHoles holes = new LogHoles();
     private boolean inFlight;
     private volatile Set<TopicPartition> corrupt = Set.of();
 
@@ -58,6 +59,7 @@ final class FailureReports {
         if (inFlight || brokerEpoch < 0) {
             return;
         }
+        holes.searchUntiered(partitions.all());
         List<FailedReplica> failed = new ArrayList<>();
         Set<TopicPartition> corruptNow = new HashSet<>();
         for (PartitionLog log : partitions.shardLog().partitions()) {

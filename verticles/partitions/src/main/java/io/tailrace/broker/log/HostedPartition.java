@@ -159,9 +159,14 @@ final class HostedPartition {
     /** Returns true if this log lacks the offset, and a replica that will take over should have it. */
     boolean leavesToOthers(long offset) {
         return hasLostStart()
-                && image().isr().size() > 1
+                && hasEligiblePeer()
                 && offset >= log.orderedStartOffset()
                 && offset < log.logStartOffset();
+    }
+
+    /** Returns true if the leader could be replaced by a replica that has all committed records. */
+    boolean hasEligiblePeer() {
+        return image().isr().size() > 1 || !image().elr().isEmpty();
     }
 
     /** Returns what delays the replacement of this log. Call it only if the log is corrupt. */
@@ -275,14 +280,19 @@ final class HostedPartition {
         if (known != null) {
             return known.startOffset();
         }
-        return hasLostStart() && image().isr().size() > 1 ? log.orderedStartOffset() : log.logStartOffset();
+        return hasLostStart() && hasEligiblePeer() ? log.orderedStartOffset() : log.logStartOffset();
     }
 
     /**
      * Returns the log start offset for this reader. For followers it is the local start, because they copy only the
-     * local log.
+     * local log. They delete their records below it, so it never passes records that this replica has merely lost.
      */
     long startOffset(Read request) {
+        return request.follower() != null && hasLostStart() ? log.orderedStartOffset() : resetOffset(request);
+    }
+
+    /** Returns the offset at which a reader continues whose position is out of range. */
+    long resetOffset(Read request) {
         return request.follower() == null || remote == null ? startOffset() : log.logStartOffset();
     }
 

@@ -4,15 +4,15 @@ package io.tailrace.broker.log;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.log.MissingSegments;
 import io.tailrace.log.PartitionLog;
+import io.tailrace.log.disk.StorageException;
 import java.util.Map;
-import java.util.Objects;
 import java.util.WeakHashMap;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the replicas of tiered partitions that have lost segment files, on leaders and followers. If the records are not
+ * Finds the replicas that have lost segment files, on leaders and followers. If the records are not
  * uploaded and another replica should have them, the log counts as corrupt, and is copied again. Files are removed
  * while a node is stopped, so each log is searched once. Confined to the shard's thread.
  */
@@ -21,6 +21,9 @@ final class LogHoles {
 
     /** Keeps a step short, because each segment may cost a read from the disk. */
     private static final int SEGMENTS_PER_STEP = 8;
+
+    /** The most segments of all logs that one call of {@link #searchUntiered} reads. */
+    private static final int SEGMENTS_PER_ROUND = 64;
 
     private static final long DONE = Long.MAX_VALUE;
 
@@ -57,21 +60,70 @@ final class LogHoles {
         return isUploaded ? holeEnd : MissingSegments.NONE;
     }
 
+    /** Continues the search in the replicated logs that are in memory and not tiered. */
+    void searchUntiered(Iterable<HostedPartition> partitions) {
+        int left = SEGMENTS_PER_ROUND;
+        for (HostedPartition partition : partitions) {
+            PartitionLog log = partition.log();
+            if (!log.isInMemory() || isSearched(log) || !isReplicatedLocally(partition) || partition.isCorrupt()) {
+                continue;
+            }
+            try {
+                long offset = Math.max(positions.getOrDefault(log, 0L), log.logStartOffset());
+                long next = log.isOnline() ? MissingSegments.nextSegment(log, offset) : MissingSegments.NONE;
+                while (next >= 0 && left-- > 0 && !reportHole(partition, next - 1)) {
+                    offset = next;
+                    next = MissingSegments.nextSegment(log, offset);
+                }
+                positions.put(log, next < 0 && log.isOnline() ? DONE : offset);
+            } catch (StorageException unreadable) {
+                LOG.warn("{}: could not be checked for missing segments", log.topicPartition(), unreadable);
+            }
+            if (left <= 0) {
+                return;
+            }
+        }
+    }
+
+    /** The only replica of a partition serves what it has, as it does after the loss of its first segments. */
+    private static boolean isReplicatedLocally(HostedPartition partition) {
+        return partition.remote() == null && partition.image().replicas().size() > 1;
+    }
+
+    /** Marks the log as corrupt if the offset lies in a hole, and returns true if it does. */
+    private static boolean reportHole(HostedPartition partition, long offset) {
+        long holeEnd = MissingSegments.holeEnd(partition.log(), offset);
+        if (holeEnd >= 0 && !partition.isCorrupt()) {
+            LOG.error(
+                    "{}: a segment that ends at offset {} is missing; the log needs another replica's copy",
+                    partition.log().topicPartition(),
+                    holeEnd);
+            partition.foundCorrupt();
+        }
+        return holeEnd >= 0;
+    }
+
     /**
      * Returns true if a read must fail because its offset lies in a hole. A follower gets past a hole that nobody can
      * fill, because it would otherwise never join the ISR.
      */
     static boolean blocks(HostedPartition partition, long offset, boolean isFollower) {
         RemoteLog remote = partition.remote();
-        return remote != null
-                && (!isFollower || offset < remote.endOffset() || hasInSyncPeer(partition))
+        if (remote == null) {
+            return isReplicatedLocally(partition)
+                    && reportHole(partition, offset)
+                    && (!isFollower || partition.hasEligiblePeer());
+        }
+        return (!isFollower || offset < remote.endOffset() || hasInSyncPeer(partition))
                 && MissingSegments.holeEnd(partition.log(), offset) >= 0;
     }
 
     /** Returns the error for a read that {@link #blocks}. It is retriable while the records may be somewhere else. */
     static Errors error(HostedPartition partition, long offset, boolean isFollower) {
+        RemoteLog remote = partition.remote();
         boolean isLost = !isFollower
-                && offset >= Objects.requireNonNull(partition.remote()).endOffset()
+                && remote != null
+                && offset >= remote.endOffset()
                 && partition.leader().isLeading()
                 && partition.image().replicas().size() == 1;
         return isLost ? Errors.CORRUPT_MESSAGE : Errors.KAFKA_STORAGE_ERROR;

@@ -243,7 +243,7 @@ final class PartitionReader {
                 LogRead.Records.empty(part.fetchOffset()),
                 partition.leader().highWatermark(),
                 -1,
-                partition.startOffset(request),
+                partition.resetOffset(request),
                 null,
                 null);
     }

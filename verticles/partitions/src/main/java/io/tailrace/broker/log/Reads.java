@@ -170,6 +170,6 @@ final class Reads {
 
     /** Returns true if the follower must advance its log start. A DeleteRecords request may be waiting for that. */
     private static boolean startsLater(HostedPartition partition, Read.Part part) {
-        return part.logStartOffset() < partition.log().logStartOffset();
+        return part.logStartOffset() < partition.log().orderedStartOffset();
     }
 }
