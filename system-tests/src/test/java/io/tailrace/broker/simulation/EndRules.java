@@ -10,6 +10,7 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
 
 /** The state that background work must reach once the faults and the clients have ended. Each method lists the defects. */
 record EndRules(SimCluster cluster) {
@@ -37,6 +39,8 @@ record EndRules(SimCluster cluster) {
                             .sum();
                     if (bytes > MAX_SMALL_LOG_BYTES) {
                         defects.add(name + " has " + bytes + " bytes on node " + id);
+                    } else if (name.equals(Plan.EXPIRING) && hasDueSegment(host, bytes)) {
+                        defects.add(name + " keeps a segment beyond its retention on node " + id);
                     }
                 }
                 RemoteLog remote = image.remote().log(topic.id(), 0);
@@ -46,6 +50,21 @@ record EndRules(SimCluster cluster) {
             });
         }
         return defects;
+    }
+
+    /** Returns true if the size or the age of the expiring topic allows the deletion of its oldest local segment. */
+    private boolean hasDueSegment(Host host, long logBytes) {
+        List<Path> segments = ReplicaFiles.segments(host, new TopicPartition(Plan.EXPIRING, 0));
+        if (segments.isEmpty() || cluster.plan.has(Feature.TIERING)) {
+            return false; // a tiered log deletes its segments only after their upload
+        }
+        MemoryRecords oldest = ReplicaFiles.read(host, segments.getFirst());
+        long newestMs = -1;
+        for (RecordBatch batch : oldest.batches()) {
+            newestMs = Math.max(newestMs, batch.maxTimestamp());
+        }
+        return logBytes - oldest.sizeInBytes() >= Plan.SMALL_SEGMENT_BYTES
+                || (newestMs >= 0 && newestMs < cluster.scheduler.wallClockMs() - Plan.RETENTION_MS);
     }
 
     /** With nodes in three racks, no rack has most of the voters, or most of the replicas that the controller has placed. */
@@ -60,9 +79,8 @@ record EndRules(SimCluster cluster) {
         if (racks(voters) < 3) {
             defects.add("the voters are " + voters);
         }
-        // The controller spreads replicas once for each layout of nodes. Neither an operator's move is undone, nor one
-        // that lets a node stop while another is down.
-        if (plan.faults().stream().noneMatch(fault -> fault == SimFault.REASSIGNMENT || fault.stopsNodes())) {
+        // The controller does not undo an operator's move.
+        if (!plan.faults().contains(SimFault.REASSIGNMENT)) {
             cluster.image().topics().forEach((name, topic) -> topic.partitions().stream()
                     .filter(it ->
                             racks(it.replicas()) < Math.min(3, it.replicas().size()))

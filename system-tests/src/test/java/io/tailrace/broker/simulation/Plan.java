@@ -69,6 +69,7 @@ record Plan(
     static final int MIN_NODES = 3;
     static final int MAX_NODES = 6;
     static final int SMALL_SEGMENT_BYTES = 4_096;
+    static final long RETENTION_MS = 20_000;
     static final long CLOCK_STEP_MS = 3_600_000;
     static final long DISK_BYTES_PER_SECOND = 4 << 20;
     static final long NETWORK_BYTES_PER_SECOND = 4 << 20;
@@ -291,7 +292,7 @@ record Plan(
             case EXPIRING -> {
                 settings.put(TopicSettings.INTERNAL_SEGMENT_BYTES, Integer.toString(SMALL_SEGMENT_BYTES));
                 settings.put("retention.bytes", Integer.toString(SMALL_SEGMENT_BYTES));
-                settings.put("retention.ms", "20000");
+                settings.put("retention.ms", Long.toString(RETENTION_MS));
             }
             case TABLE -> {
                 settings.put(TopicSettings.INTERNAL_SEGMENT_BYTES, Integer.toString(SMALL_SEGMENT_BYTES));

@@ -50,10 +50,6 @@ enum SimFault {
     /** An object is removed, or a bit in it changes. */
     DAMAGED_OBJECT;
 
-    boolean stopsNodes() {
-        return this == RESTART || this == RESTART_OF_ALL || this == REMOVED_FILE || this == REMOVED_SEGMENTS;
-    }
-
     boolean damagesFiles() {
         return this == CORRUPTION || this == CHANGED_BIT || this == REMOVED_FILE || this == REMOVED_SEGMENTS;
     }
