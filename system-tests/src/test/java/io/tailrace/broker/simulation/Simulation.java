@@ -285,6 +285,10 @@ public final class Simulation {
 
     private void checkBackgroundWork() {
         EndRules rules = new EndRules(cluster);
+        if (cluster.plan.faults().contains(SimFault.CLOCK_STEP) && !cluster.plan.has(Feature.TIERING)) {
+            // Retention that a step has stopped shows only once the last records have expired.
+            scheduler.runFor(Plan.RETENTION_MS);
+        }
         await("retention or compaction has stopped", rules::oversizedLogs);
         await("the loss of one rack would stop writes", rules::crowdedRacks);
         await("the backup lacks records", SLOW_CHECK_INTERVAL_MS, () -> rules.gapsInBackup(workload));
