@@ -40,7 +40,7 @@ public final class Answers {
     }
 
     public static void json(HttpServerResponse response, int status, JsonObject body) {
-        send(response.setStatusCode(status).putHeader("content-type", "application/json"), body.encode());
+        send(response, status, "application/json", body.encode());
     }
 
     public static void error(HttpServerResponse response, ErrorCode code, String text) {
@@ -61,13 +61,17 @@ public final class Answers {
     }
 
     public static void text(HttpServerResponse response, int status, String body) {
-        send(response.setStatusCode(status).putHeader("content-type", "text/plain; charset=utf-8"), body + "\n");
+        send(response, status, "text/plain; charset=utf-8", body + "\n");
     }
 
-    private static void send(HttpServerResponse response, String body) {
+    private static void send(HttpServerResponse response, int status, String type, String body) {
         if (!response.headWritten() && !response.closed()) {
             // The write fails if the client has disconnected, which needs no handling.
-            response.putHeader("cache-control", "no-store").end(body).onFailure(lost -> {});
+            response.setStatusCode(status)
+                    .putHeader("content-type", type)
+                    .putHeader("cache-control", "no-store")
+                    .end(body)
+                    .onFailure(lost -> {});
         }
     }
 }

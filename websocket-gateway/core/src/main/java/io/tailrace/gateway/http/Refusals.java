@@ -43,7 +43,8 @@ public final class Refusals {
     public static String methods(Router router, String path) {
         return router.getRoutes().stream()
                 .filter(route -> route.methods() != null && route.getPath() != null)
-                .filter(route -> path.matches(PLACE.matcher(route.getPath()).replaceAll("[^/]+")))
+                .filter(route -> path.matches(
+                        PLACE.matcher(route.getPath()).replaceAll("[^/]+") + (route.isExactPath() ? "" : ".*")))
                 .flatMap(route -> route.methods().stream())
                 .map(HttpMethod::name)
                 .distinct()
