@@ -133,6 +133,11 @@ public final class HttpMemory {
         return granted.future();
     }
 
+    /** Returns true while a request waits for memory. */
+    public synchronized boolean isShort() {
+        return waiting.stream().anyMatch(share -> !share.granted.future().isComplete());
+    }
+
     private void grant() {
         for (Share next = next(); next != null; next = next()) {
             if (!next.granted.tryComplete(next)) {

@@ -2,6 +2,7 @@
 package io.tailrace.gateway.durable;
 
 import io.tailrace.gateway.http.Answers;
+import io.tailrace.gateway.http.HttpMemory;
 import io.tailrace.gateway.http.LargeAnswer;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.protocol.streams.StreamReply;
@@ -13,6 +14,7 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.internal.ContextInternal;
 import io.vertx.ext.web.RoutingContext;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -163,10 +165,24 @@ final class HttpReplies {
             return;
         }
         ctx.addEndHandler(any -> endWait.run());
-        LargeAnswer.send(ctx, 2L * bytes(reply), reply.settings().contentType(), () -> {
-            endWait.run();
-            return Future.succeededFuture(body(reply));
-        });
+        HttpMemory.ofThisProcess()
+                .take((ContextInternal) ctx.vertx().getOrCreateContext(), 2L * bytes(reply))
+                .compose(share -> Future.succeededFuture()
+                        .compose(now -> {
+                            endWait.run();
+                            Buffer body = body(reply);
+                            share.shrink(body.length());
+                            return StalledReaders.watch(
+                                    ctx, LargeAnswer.write(ctx, reply.settings().contentType(), body));
+                        })
+                        .andThen(done -> share.close()))
+                .onFailure(failure -> {
+                    if (ctx.response().headWritten()) {
+                        StalledReaders.disconnect(ctx);
+                    } else {
+                        ctx.fail(failure);
+                    }
+                });
     }
 
     /** Returns at least the size of the body. */

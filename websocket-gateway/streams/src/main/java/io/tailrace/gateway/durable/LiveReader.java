@@ -113,7 +113,7 @@ final class LiveReader implements Pulsed {
                 .compose(share -> {
                     Buffer events = encoder.encode(reply);
                     share.shrink(events.length());
-                    return write(events, 0).andThen(done -> share.close());
+                    return StalledReaders.watch(ctx, write(events, 0)).andThen(done -> share.close());
                 });
     }
 
@@ -135,7 +135,7 @@ final class LiveReader implements Pulsed {
     public void pingTimer(long nowMs) {
         expiryTimer = ExpiryTimer.reset(expiryTimer, shared, Login.visitor(ctx), this);
         if (isWriting && ++stalledPings > MAX_STALLED_PINGS) {
-            response.reset().onFailure(lost -> {});
+            StalledReaders.disconnect(ctx);
         }
         recheck();
     }

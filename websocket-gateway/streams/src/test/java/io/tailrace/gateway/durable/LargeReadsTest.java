@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.durable;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.gateway.http.HttpMemory;
@@ -11,6 +12,8 @@ import io.tailrace.protocol.streams.StreamSettings;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.ext.web.Router;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -81,6 +84,32 @@ final class LargeReadsTest {
             assertThat(refused.get().statusCode()).isEqualTo(429);
             assertThat(refused.get().headers().map()).containsKey("retry-after").doesNotContainKey("etag");
             assertThat(waiting.get().statusCode()).isEqualTo(200);
+        }
+    }
+
+    @Test
+    void aClientThatDoesNotReadGivesWayToOthers() throws Exception {
+        Router router = Router.router(vertx);
+        router.get().handler(ctx -> {
+            ctx.request().connection().closeHandler(closed -> handled.release());
+            HttpReplies.read(ctx, StreamRequest.read("t", "s", StreamRequest.START, 0), reply(7), "");
+        });
+        int port = vertx.createHttpServer()
+                .requestHandler(router)
+                .listen(0, "127.0.0.1")
+                .await()
+                .actualPort();
+        try (Socket stalled = new Socket()) {
+            stalled.setReceiveBufferSize(4_096);
+            stalled.connect(new InetSocketAddress("127.0.0.1", port));
+            stalled.getOutputStream().write("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(UTF_8));
+            assertThat(stalled.getInputStream().read()).isEqualTo('H');
+
+            HttpMemory.ofThisProcess()
+                    .take((ContextInternal) vertx.getOrCreateContext(), Long.MAX_VALUE / 2)
+                    .await()
+                    .close();
+            handled.acquire();
         }
     }
 
