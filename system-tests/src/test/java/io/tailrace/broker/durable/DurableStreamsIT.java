@@ -13,13 +13,19 @@ import static org.awaitility.Awaitility.await;
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.net.RawClient;
 import io.tailrace.cluster.metadata.StreamTopics;
+import io.tailrace.gateway.http.HttpMemory;
 import io.tailrace.protocol.streams.StreamReply;
 import io.tailrace.protocol.streams.StreamReply.Status;
 import io.tailrace.protocol.streams.StreamRequest;
 import io.tailrace.protocol.streams.StreamSettings;
 import io.tailrace.protocol.streams.StreamWire;
 import io.tailrace.support.Http;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
@@ -307,7 +313,62 @@ final class DurableStreamsIT {
                 .isEqualTo(415);
         assertThat(streams.put("", TEXT, "x").statusCode()).isEqualTo(400);
         assertThat(streams.put("%FF", TEXT, "x").statusCode()).isEqualTo(400);
-        assertThat(streams.send("PATCH", "x").statusCode()).isEqualTo(405);
+        for (StreamClient route : List.of(streams, new StreamClient(node.httpPort()))) {
+            HttpResponse<String> patched = route.send("PATCH", "x/y");
+            assertThat(patched.statusCode()).isEqualTo(405);
+            assertThat(header(patched, "allow")).isEqualTo("DELETE, GET, HEAD, POST, PUT");
+        }
+        assertThat(new StreamClient(node.httpPort(), "__transaction_state")
+                        .put("s", TEXT, "")
+                        .statusCode())
+                .isEqualTo(400);
+    }
+
+    @Test
+    void aNameIsNeverTakenForAnother() throws Exception {
+        for (StreamClient route : List.of(topic("names", 1), new StreamClient(node.httpPort()))) {
+            for (String name : List.of("ab//cd", "https://example.org/a", "/lead", "x/../y", "x/./y", "x/%2e%2e/z")) {
+                HttpResponse<String> refused = route.put(name, TEXT, name);
+                assertThat(refused.statusCode()).as(name).isEqualTo(400);
+                assertThat(refused.body()).contains("%2F");
+                assertThat(route.get(name).statusCode()).as(name).isEqualTo(400);
+                assertThat(route.put(name.replace("/", "%2F"), TEXT, name).statusCode())
+                        .as(name)
+                        .isEqualTo(201);
+                assertThat(route.readAll(name.replace("/", "%2F"))).isEqualTo(name);
+            }
+            for (String other : List.of("ab/cd", "lead", "y", "x/y", "z")) {
+                assertThat(route.get(other).statusCode()).as(other).isEqualTo(404);
+            }
+        }
+    }
+
+    @Test
+    void aReaderOfEventsThatDoesNotReadGivesWayToOthers() throws Exception {
+        StreamClient large = topic("stalled", 1);
+        large.put("s", TEXT, "");
+        for (int i = 0; i < 8; i++) {
+            large.post("s", TEXT, "x".repeat(990_000));
+        }
+        Vertx vertx = Vertx.vertx();
+        try (Socket stalled = new Socket()) {
+            stalled.setReceiveBufferSize(4_096);
+            stalled.connect(new InetSocketAddress("127.0.0.1", node.httpPort()));
+            stalled.getOutputStream()
+                    .write("GET /v1/topics/stalled/streams/s?offset=-1&live=sse HTTP/1.1\r\nHost: localhost\r\n\r\n"
+                            .getBytes(UTF_8));
+
+            // The node shares this process's memory. A write fails when the node has closed the connection.
+            await().atMost(Duration.ofMinutes(2)).untilAsserted(() -> {
+                HttpMemory.ofThisProcess()
+                        .take((ContextInternal) vertx.getOrCreateContext(), Long.MAX_VALUE / 2)
+                        .await()
+                        .close();
+                assertThatThrownBy(() -> stalled.getOutputStream().write('\n')).isInstanceOf(IOException.class);
+            });
+        } finally {
+            vertx.close().await();
+        }
     }
 
     @Test

@@ -136,12 +136,15 @@ public final class StreamRoutes {
         }
         String topic = Objects.requireNonNullElse(ctx.pathParam("topic"), DEFAULT_TOPIC);
         int segments = ctx.pathParam("topic") == null ? 3 : 5;
-        String[] path = ctx.normalizedPath().split("/", segments + 1);
-        String name = path.length > segments ? HttpRequests.name(path[segments]) : "";
+        String name = name(ctx.normalizedPath(), segments);
         String refusal = refusal(Login.visitor(ctx), operation, topic, name.getBytes(UTF_8));
         MultiMap headers = ctx.request().headers();
         if (refusal != null) {
             Answers.refuse(ctx, refusal);
+        } else if (!name.equals(name(ctx.request().path(), segments))) {
+            // Routers and proxies remove these parts of a path, which would make two names one stream.
+            throw BadFrameException.of(
+                    "the path must not have //, /./ or /../; write the slashes of such a name as %2F");
         } else if (CODE.matcher(Objects.requireNonNullElse(headers.get("sec-fetch-dest"), ""))
                 .matches()) {
             Answers.refuse(ctx, "a page cannot load a stream as a script or a style sheet");
@@ -158,6 +161,11 @@ public final class StreamRoutes {
         } else {
             ctx.put(TARGET, new Target(topic, name)).next();
         }
+    }
+
+    private static String name(String path, int segmentsBefore) {
+        String[] parts = path.split("/", segmentsBefore + 1);
+        return parts.length > segmentsBefore ? HttpRequests.name(parts[segmentsBefore]) : "";
     }
 
     private static @Nullable String refusal(Visitor visitor, AclOperation operation, String topic, byte[] key) {
@@ -265,7 +273,10 @@ public final class StreamRoutes {
         }
         Buffer body = Buffer.buffer();
         request.handler(piece -> {
-                    if (ctx.response().ended() || body.length() + piece.length() > RequestChecks.MAX_APPEND_BYTES) {
+                    if (ctx.response().ended()) {
+                        return; // The rest of a rejected body is discarded.
+                    }
+                    if (body.length() + piece.length() > RequestChecks.MAX_APPEND_BYTES) {
                         Answers.error(ctx.response(), ErrorCode.TOO_LARGE, RequestChecks.TOO_LARGE);
                     } else {
                         body.appendBuffer(piece);
@@ -357,7 +368,8 @@ public final class StreamRoutes {
                     Status status =
                             switch (error) {
                                 case TOPIC_AUTHORIZATION_FAILED -> Status.NOT_AUTHORIZED;
-                                case INVALID_TOPIC_EXCEPTION -> Status.INVALID;
+                                case INVALID_TOPIC_EXCEPTION, INVALID_CONFIG, INVALID_REQUEST, POLICY_VIOLATION ->
+                                    Status.INVALID;
                                 default -> Status.UNAVAILABLE;
                             };
                     String reason =
