@@ -219,7 +219,8 @@ public final class Broker {
                         core.racks,
                         config.fetch().byRack()),
                 new ClusterApis(nodeId, view, core.nodes),
-                core.schemas);
+                core.schemas,
+                core.metadata.properties());
         core.live.onChange(changed ->
                 gatekeeper.tls(config.http().webSocketListener()).ifPresent(tls -> gateway.renew(tls.toOptions())));
         return gateway.start(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import io.tailrace.broker.api.NodeProperties;
 import io.tailrace.broker.api.produce.SchemaValidation;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.HttpConfig;
@@ -12,6 +13,7 @@ import io.tailrace.broker.metrics.StreamMeters;
 import io.tailrace.broker.net.DescriptorReserve;
 import io.tailrace.broker.net.KafkaWebSockets;
 import io.tailrace.broker.nodes.NodeApis;
+import io.tailrace.cluster.config.TopicConfigs;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.GatewayConfig;
 import io.tailrace.gateway.GatewayDependencies;
@@ -88,7 +90,7 @@ final class GatewayDeployment {
     }
 
     /** What there is beside this node. */
-    record Peers(LogShards logs, KafkaApis apis, SchemaRegistry registry) {}
+    record Peers(LogShards logs, KafkaApis apis, SchemaRegistry registry, NodeProperties properties) {}
 
     /**
      * The access control and TLS settings of the gateway's HTTP port.
@@ -137,8 +139,8 @@ final class GatewayDeployment {
         Visitor node = new Visitor(NodeApis.NODE, "", door.access());
         Revocations revocations = new Revocations(vertx, peers.logs(), metadata, peers.apis(), node);
         LogShards logs = new ValidatedLogs(peers.logs(), metadata, new SchemaValidation(peers.registry()));
-        DurableStreams streams =
-                startStreams(logs, metadata, keys, telling.gateway().durableStreams());
+        DurableStreams streams = startStreams(
+                logs, peers.properties(), metadata, keys, telling.gateway().durableStreams());
         followers.set(new Followers(keys, revocations, streams));
         int nodeId = config.node().id();
         EndUsers users = new EndUsers(
@@ -188,13 +190,23 @@ final class GatewayDeployment {
     }
 
     /** Serves the streams that this node leads, also to other nodes, and also if it has no HTTP port. */
-    private DurableStreams startStreams(LogShards logs, MetadataView metadata, KeyIndexes keys, StreamMeters meters) {
+    private DurableStreams startStreams(
+            LogShards logs, NodeProperties properties, MetadataView metadata, KeyIndexes keys, StreamMeters meters) {
         int nodeId = config.node().id();
         StreamCalls calls = new StreamCalls(vertx, nodeId, metadata);
         DurableStreams streams = new DurableStreams(
                 vertx,
                 new DurableStreams.Dependencies(
-                        nodeId, metadata, logs, keys, calls, config.topics().autoCreate(), meters::replied));
+                        nodeId,
+                        metadata,
+                        logs,
+                        keys,
+                        calls,
+                        config.topics().autoCreate(),
+                        topic -> TopicConfigs.logConfig(properties.layers(metadata.image()), topic.configs())
+                                .compaction()
+                                .compacts(),
+                        meters::replied));
         meters.watch(streams::waitingReads, streams::cacheBytes);
         ((VertxInternal) vertx).createEventLoopContext().runOnContext(here -> calls.serve(streams));
         return streams;

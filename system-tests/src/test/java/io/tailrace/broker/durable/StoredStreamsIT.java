@@ -77,8 +77,8 @@ final class StoredStreamsIT {
             streams.put("removed", TEXT, "a");
             streams.put("quiet", TEXT, "");
             String first = offset(streams.put("cut", TEXT, "a"));
-            String second = offset(streams.post("cut", TEXT, "b"));
-            streams.post("cut", TEXT, "c");
+            String second = offset(streams.post("cut", TEXT, "b", producer("a", 0, 0)));
+            streams.post("cut", TEXT, "c", producer("b", 0, 0));
             streams.post("quiet", TEXT, "q");
             admin.deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(4)))
                     .all()
@@ -86,6 +86,8 @@ final class StoredStreamsIT {
             node.restart();
 
             assertThat(streams.get("removed").statusCode()).isEqualTo(404);
+            assertThat(streams.post("cut", TEXT, "b", producer("a", 0, 0)).statusCode())
+                    .isEqualTo(204);
             assertThat(streams.readAll("quiet")).isEqualTo("q");
             assertThat(streams.get("cut?offset=" + second).body()).isEqualTo("c");
             for (String lost : List.of("-1", first)) {
@@ -118,6 +120,9 @@ final class StoredStreamsIT {
             StreamClient streams = new StreamClient(node.httpPort());
             streams.put("counter", TEXT, "1");
             streams.post("counter", TEXT, "2", producer("a", 0, 0));
+            for (int i = 0; i < 20; i++) {
+                streams.post("counter", TEXT, "2", producer("other" + i, 0, 0));
+            }
             String version = offset(streams.post("counter", TEXT, "3", producer("b", 0, 0)));
             streams.put("filler", TEXT, MEGABYTE);
             streams.post("filler", TEXT, MEGABYTE);
@@ -128,6 +133,8 @@ final class StoredStreamsIT {
 
             assertThat(streams.get("counter?offset=last").body()).isEqualTo("3");
             assertThat(streams.post("counter", TEXT, "3", producer("b", 0, 0)).statusCode())
+                    .isEqualTo(204);
+            assertThat(streams.post("counter", TEXT, "2", producer("a", 0, 0)).statusCode())
                     .isEqualTo(204);
             assertThat(streams.post("counter", TEXT, "4", "if-match", version).statusCode())
                     .isEqualTo(204);
@@ -177,7 +184,9 @@ final class StoredStreamsIT {
             var create = Http.CLIENT.sendAsync(
                     streams.request("PUT", "old", "b", "if-none-match", "*").build(),
                     HttpResponse.BodyHandlers.ofString());
-            assertThat(streams.get("old").statusCode()).isEqualTo(503);
+            HttpResponse<String> read = streams.get("old");
+            assertThat(read.statusCode()).isEqualTo(503);
+            assertThat(read.body()).contains("remote store");
             assertThat(create.get().statusCode()).isEqualTo(503);
 
             Files.move(dir.resolve("away"), objects.getFirst());

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
@@ -65,6 +66,7 @@ public final class DurableStreams {
      * The services of the node.
      *
      * @param createsTopics whether the first stream of a topic may create it
+     * @param isCompacted tests the effective cleanup policy, which may be a default of the node
      * @param replies is told each reply of {@link #ask}
      */
     public record Dependencies(
@@ -74,6 +76,7 @@ public final class DurableStreams {
             KeyIndexes indexes,
             Leaders leaders,
             boolean createsTopics,
+            Predicate<TopicImage> isCompacted,
             BiConsumer<Operation, Status> replies) {}
 
     private final VertxInternal vertx;
@@ -87,7 +90,7 @@ public final class DurableStreams {
         this.vertx = (VertxInternal) vertx;
         this.context = this.vertx.createEventLoopContext();
         this.deps = deps;
-        this.host = new StreamHost(context, deps.nodeId, deps.metadata, deps.logs, deps.indexes);
+        this.host = new StreamHost(context, deps.nodeId, deps.metadata, deps.logs, deps.indexes, deps.isCompacted);
         this.indexTimer = context.setPeriodic(KEEP_INDEXES_MS, due -> keepIndexes());
         context.setTimer(FIRST_INDEXES_MS, due -> keepIndexes());
         deps.metadata.onChange(image -> {

@@ -9,6 +9,7 @@ import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
+import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.durable.ReadRules.Message;
 import io.tailrace.gateway.log.KeyIndexes;
 import io.tailrace.gateway.log.LogShards;
@@ -55,13 +56,15 @@ final class KeyRecords {
     private static final long STOPPED = -1;
 
     private final ContextInternal context;
+    private final MetadataView metadata;
     private final LogShards logs;
     private final KeyIndexes indexes;
     private final Queue<Promise<Void>> waiting = new ArrayDeque<>();
     private int running;
 
-    KeyRecords(ContextInternal context, LogShards logs, KeyIndexes indexes) {
+    KeyRecords(ContextInternal context, MetadataView metadata, LogShards logs, KeyIndexes indexes) {
         this.context = context;
+        this.metadata = metadata;
         this.logs = logs;
         this.indexes = indexes;
     }
@@ -81,8 +84,15 @@ final class KeyRecords {
         return offset(partition, ANY_EPOCH, Isolation.READ_COMMITTED, ListOffsetsRequest.EARLIEST_TIMESTAMP);
     }
 
-    private static <R> Future<R> unavailable(PartitionKey partition, Errors error) {
-        return Future.failedFuture("partition " + partition.partition() + " cannot be read now: " + error.name());
+    private <R> Future<R> unavailable(PartitionKey partition, Errors error) {
+        return Future.failedFuture("partition " + partition.partition() + " cannot be read now: " + error.name()
+                + (error == Errors.KAFKA_STORAGE_ERROR ? storeHint(partition) : ""));
+    }
+
+    private String storeHint(PartitionKey partition) {
+        return metadata.image().remote().log(partition.topicId(), partition.partition()) == null
+                ? ""
+                : "; that needs the records in the remote store, so check that the store is reachable";
     }
 
     /** Returns the state of a key, from its last records before an offset. */
@@ -163,7 +173,8 @@ final class KeyRecords {
     private Future<KeyHits> find(PartitionKey partition, KeyQuery query) {
         return indexes.find(partition, query, INDEX_WAIT_MS).compose(hits -> hits.map(Future::succeededFuture)
                 .orElseGet(() -> Future.failedFuture(indexes.diskProblem(partition.topicId())
-                        .orElse("the key index of partition " + partition.partition() + " is being built"))));
+                        .orElse("the key index of partition " + partition.partition() + " is being built"
+                                + storeHint(partition)))));
     }
 
     /**
@@ -210,7 +221,7 @@ final class KeyRecords {
                         return Future.succeededFuture(result.logStartOffset());
                     }
                     return result.error() != Errors.NONE
-                            ? KeyRecords.<Long>unavailable(partition, result.error())
+                            ? this.<Long>unavailable(partition, result.error())
                             : context.executeBlocking(() -> parse(result, offset, offsets.getLast(), visitor), false);
                 })
                 .compose(next -> {

@@ -8,6 +8,7 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.StreamTopics;
+import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.durable.StreamMachine.Clocks;
 import io.tailrace.gateway.durable.StreamMachine.Effect;
 import io.tailrace.gateway.log.KeyIndexes;
@@ -25,6 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
@@ -57,6 +59,7 @@ final class StreamHost {
     private final MetadataView metadata;
     private final LogShards logs;
     private final KeyRecords records;
+    private final Predicate<TopicImage> isCompacted;
     private final Map<PartitionKey, Led> partitions = new HashMap<>();
     private volatile int reads;
     private volatile long cacheBytes;
@@ -65,12 +68,19 @@ final class StreamHost {
     private boolean isSweeping;
     private boolean isClosed;
 
-    StreamHost(ContextInternal context, int nodeId, MetadataView metadata, LogShards logs, KeyIndexes indexes) {
+    StreamHost(
+            ContextInternal context,
+            int nodeId,
+            MetadataView metadata,
+            LogShards logs,
+            KeyIndexes indexes,
+            Predicate<TopicImage> isCompacted) {
         this.context = context;
         this.nodeId = nodeId;
         this.metadata = metadata;
         this.logs = logs;
-        this.records = new KeyRecords(context, logs, indexes);
+        this.records = new KeyRecords(context, metadata, logs, indexes);
+        this.isCompacted = isCompacted;
     }
 
     static Clocks clocks() {
@@ -180,6 +190,7 @@ final class StreamHost {
         private final int leaderEpoch;
         private final long imageVersion = metadata.image().version();
         private final StreamMachine<Promise<StreamReply>> machine = new StreamMachine<>(clocks());
+        private long configVersion = -1;
         private boolean isPollDue;
         private boolean isOver;
 
@@ -211,6 +222,12 @@ final class StreamHost {
         private void poll() {
             isPollDue = false;
             if (!isOver) {
+                ClusterImage image = metadata.image();
+                if (image.version() != configVersion) {
+                    configVersion = image.version();
+                    machine.setCompacted(
+                            image.topic(partition.topicId()).filter(isCompacted).isPresent());
+                }
                 machine.poll(CACHE_BYTES / partitions.size(), clocks()).forEach(this::perform);
                 startTimers(machine.hasRequests());
             }
@@ -292,7 +309,9 @@ final class StreamHost {
                 Objects.requireNonNullElse(result.message(), result.error().message());
         return switch (result.error()) {
             case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE ->
-                StreamReply.error(Status.TOO_LARGE, "the records of this write exceed the topic's max.message.bytes");
+                StreamReply.error(
+                        Status.TOO_LARGE,
+                        "the records of this write exceed the topic's max.message.bytes; each message is a record that repeats the stream's name");
             case INVALID_RECORD, INVALID_TIMESTAMP -> StreamReply.error(Status.INVALID, text);
             case NOT_ENOUGH_REPLICAS -> StreamReply.error(Status.UNAVAILABLE, text);
             default -> StreamReply.error(Status.UNKNOWN, text);

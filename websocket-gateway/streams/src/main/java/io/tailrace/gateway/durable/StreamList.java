@@ -63,6 +63,7 @@ final class StreamList {
         if (records == null) {
             records = new KeyRecords(
                     shared.context(),
+                    streams.dependencies().metadata(),
                     streams.dependencies().logs(),
                     streams.dependencies().indexes());
         }

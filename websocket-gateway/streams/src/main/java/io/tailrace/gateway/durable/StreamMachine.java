@@ -136,6 +136,7 @@ final class StreamMachine<T> {
     private List<Staged> inFlight = new ArrayList<>();
     private long committedEnd = UNKNOWN;
     private boolean isFindingEnd;
+    private boolean isCompacted;
     private long idleBytes;
 
     /** No stream with a TTL that is not in memory was used after this time. Reads leave no other trace. */
@@ -143,6 +144,11 @@ final class StreamMachine<T> {
 
     StreamMachine(Clocks now) {
         this.forgottenUseMs = now.steadyMs;
+    }
+
+    /** Compaction keeps only a stream's last record, so each later write must list all producers. */
+    void setCompacted(boolean isCompacted) {
+        this.isCompacted = isCompacted;
     }
 
     void onRequest(T ticket, StreamRequest request, Clocks now) {
@@ -450,7 +456,8 @@ final class StreamMachine<T> {
                 return false;
             }
             entry.usedMs = now.steadyMs;
-            add(entry, entry.queue.remove(), request, WriteRules.apply(state, request), batch, now);
+            StreamState after = WriteRules.apply(state, request);
+            add(entry, entry.queue.remove(), request, isCompacted ? after.withTable() : after, batch, now);
             if (call.needsOwnBatch) {
                 return false;
             }

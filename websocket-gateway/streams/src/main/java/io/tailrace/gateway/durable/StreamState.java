@@ -39,6 +39,9 @@ record StreamState(
     static final String HEADER = "tailrace.stream";
     static final int MAX_PRODUCERS = 256;
 
+    /** Each write lists all producers while there are at most this many, so that retention cannot remove one. */
+    static final int FEW_PRODUCERS = 8;
+
     /** Stands for an offset that follows from where the log puts the write. */
     static final long PENDING = -1;
 
@@ -97,7 +100,12 @@ record StreamState(
                 write.streamSeq().isEmpty() ? streamSeq : write.streamSeq(),
                 known,
                 write.producer().isPresent(),
-                since >= known.size() ? 0 : since);
+                known.size() <= FEW_PRODUCERS || since >= known.size() ? 0 : since);
+    }
+
+    /** Returns this state with a header that lists all producers, and so needs no older record. */
+    StreamState withTable() {
+        return new StreamState(kind, settings, begin, tail, count, streamSeq, producers, byProducer, 0);
     }
 
     private static List<Producer> with(List<Producer> older, List<Producer> newer) {

@@ -131,6 +131,29 @@ final class StreamMachineTest {
     }
 
     @Test
+    void theLastRecordOfACompactedStreamHasAllProducers() {
+        partition.machine.setCompacted(true);
+        assertThatEachWriteListsAll(StreamState.MAX_PRODUCERS);
+    }
+
+    @Test
+    void theLastRecordOfAnyStreamHasAFewProducers() {
+        assertThatEachWriteListsAll(StreamState.FEW_PRODUCERS);
+    }
+
+    private void assertThatEachWriteListsAll(int producers) {
+        partition.ask(create("s"));
+        List<Producer> all = new ArrayList<>();
+        for (int i = 0; i < producers; i++) {
+            all.add(new Producer("p" + i, 0, 0));
+            for (StreamRequest write : List.of(append("s", "m").withProducer(all.getLast()), append("s", "plain"))) {
+                partition.ask(write);
+                assertThat(StreamState.of(partition.log.getLast()).producers()).isEqualTo(all);
+            }
+        }
+    }
+
+    @Test
     void aStreamThatWasSeenExpiredStaysExpired() {
         partition.ask(withTtl("asked", 10));
         partition.ask(withTtl("swept", 10));

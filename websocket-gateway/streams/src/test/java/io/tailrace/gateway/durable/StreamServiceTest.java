@@ -78,7 +78,7 @@ final class StreamServiceTest {
     private int admitted(StreamRequest request, StreamRequest otherKind) throws Exception {
         cluster.set(true, partition(0, 1));
         ContextInternal context = (ContextInternal) vertx.getOrCreateContext();
-        StreamHost host = new StreamHost(context, 1, cluster, cluster, indexes);
+        StreamHost host = new StreamHost(context, 1, cluster, cluster, indexes, topic -> false);
         return CompletableFuture.supplyAsync(
                         () -> {
                             List<Future<StreamReply>> replies = new ArrayList<>();
@@ -128,7 +128,8 @@ final class StreamServiceTest {
     private DurableStreams start(DurableStreams.Leaders leaders) {
         return new DurableStreams(
                 vertx,
-                new DurableStreams.Dependencies(1, cluster, cluster, indexes, leaders, false, (what, status) -> {}));
+                new DurableStreams.Dependencies(
+                        1, cluster, cluster, indexes, leaders, false, topic -> false, (what, status) -> {}));
     }
 
     /** The first replica leads. */
