@@ -69,6 +69,15 @@ final class FolderKeys {
         }
     }
 
+    /** Fails an upload that was in flight when the marker got another key. That is expected, and its caller repeats it. */
+    static final class KeyChangedException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        KeyChangedException() {
+            super("the secret of the store has changed during an upload, which is repeated");
+        }
+    }
+
     private final ObjectStore store;
     private final String root;
     private final Secrets secrets;
@@ -146,15 +155,17 @@ final class FolderKeys {
         }
     }
 
-    /** Replaces the marker, unless it has changed meanwhile. */
-    void changeMarker(Marker from, Marker to) throws IOException {
-        if (check().equals(from)) {
+    /** Replaces the marker and returns true, unless it has changed meanwhile. */
+    boolean changeMarker(Marker from, Marker to) throws IOException {
+        boolean isExpected = check().equals(from);
+        if (isExpected) {
             byte[] content = (to.text() + "\n").getBytes(UTF_8);
             try (ObjectStore.Upload upload = store.replace(root + "/" + MARKER, scratch())) {
                 upload.write(content, content.length);
                 upload.finish();
             }
         }
+        return isExpected;
     }
 
     private String scratch() {
@@ -210,7 +221,7 @@ final class FolderKeys {
 
         private void requireSameKey() throws IOException {
             if (!checkIfPresent().key().equals(key)) {
-                throw new IOException("the secret of the store has changed during an upload, which is repeated");
+                throw new KeyChangedException();
             }
         }
 

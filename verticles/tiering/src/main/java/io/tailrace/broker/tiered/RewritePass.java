@@ -10,7 +10,9 @@ import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -30,7 +32,10 @@ final class RewritePass {
     /** The next names in the first of the {@link #folders}. They follow {@link #lastName}. */
     private final TreeSet<String> names = new TreeSet<>();
 
-    private final List<String> damages = new ArrayList<>();
+    /** The cause for each object that this or an earlier pass could not read, by name. Any thread may use it. */
+    private final Map<String, String> damages;
+
+    private final int number;
     private String lastName = "";
     private boolean isListed;
     private long unvisited;
@@ -38,7 +43,22 @@ final class RewritePass {
     private long rewritten;
 
     RewritePass(FolderKeys.Marker marker) {
+        this(marker, 1, new ConcurrentSkipListMap<>());
+    }
+
+    private RewritePass(FolderKeys.Marker marker, int number, Map<String, String> damages) {
         this.marker = marker;
+        this.number = number;
+        this.damages = damages;
+    }
+
+    /** Returns the following pass. It reports the damage that this one has found, until it finds the object good. */
+    RewritePass next() {
+        return new RewritePass(marker, number + 1, damages);
+    }
+
+    int number() {
+        return number;
     }
 
     FolderKeys.Marker marker() {
@@ -59,9 +79,25 @@ final class RewritePass {
         return (isDone() ? 0 : Math.max(0, unvisited)) + damaged;
     }
 
-    /** Describes the first objects that could not be read. */
+    /** Describes the first objects that could not be read. Any thread may call this. */
     List<String> damages() {
-        return damages;
+        return List.copyOf(damages.values());
+    }
+
+    /**
+     * Forgets the damaged objects that are gone, or that a repair has uploaded with the marker's key. It reads only their
+     * first frames, and may run during a step.
+     */
+    void forgetRepaired(ClusterFolder folder) throws IOException {
+        for (String name : damages.keySet()) {
+            try {
+                if (folder.keyOf(name).equals(marker.key())) {
+                    damages.remove(name);
+                }
+            } catch (DamagedObjectException missing) {
+                damages.remove(name);
+            }
+        }
     }
 
     /** Lists a folder or visits an object, and returns the bytes to charge. After a failure the step can be repeated. */
@@ -124,6 +160,7 @@ final class RewritePass {
         String name = parent + "/" + leaf;
         try {
             if (folder.keyOf(name).equals(marker.key())) {
+                damages.remove(name);
                 return 0;
             }
             long bytes;
@@ -137,12 +174,16 @@ final class RewritePass {
                 }
             }
             rewritten++;
+            damages.remove(name);
             return bytes;
         } catch (DamagedObjectException unreadable) {
             folder.check();
             // After the change, such an object gains nothing from a previous secret. ObjectChecker reports it.
-            if (!unreadable.isMissing() && marker.isChanging() && damaged++ < TieringStatus.MAX_LISTED) {
-                damages.add(Deadlines.reason(unreadable));
+            if (!unreadable.isMissing() && marker.isChanging()) {
+                damaged++;
+                if (damages.size() < TieringStatus.MAX_LISTED) {
+                    damages.put(name, Deadlines.reason(unreadable));
+                }
             }
             return 0;
         }

@@ -5,6 +5,7 @@ import io.tailrace.broker.store.Deadlines;
 import io.tailrace.broker.tiered.FolderKeys.Marker;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -27,6 +28,7 @@ final class SecretRotation {
     private static final Logger LOG = LoggerFactory.getLogger(SecretRotation.class);
     private static final long RETRY_MS = 2_000;
     private static final long RECHECK_MS = 60_000;
+    private static final long REPAIR_CHECK_MS = 5_000;
     private static final String DROP = "no object needs remote.storage.previous.secrets; remove that setting";
 
     private final Vertx vertx;
@@ -36,14 +38,17 @@ final class SecretRotation {
     private final StorePeers peers;
 
     private volatile Progress progress = Progress.NONE;
-    private @Nullable RewritePass pass;
+
+    /** The running pass, or a finished one that needs a successor. */
+    private volatile @Nullable RewritePass pass;
+
+    /** The key of {@code remote.storage.secret}. */
+    private String wantedKey = "";
 
     /** The key that a pass of this node has found on all objects. */
     private String verifiedKey = "";
 
-    /** The damage that the previous pass has found. It is reported until the next pass ends. */
-    private List<String> damages = List.of();
-
+    private long nextRepairCheckMs = Long.MIN_VALUE;
     private boolean isBusy;
     private boolean isStopped;
 
@@ -61,7 +66,13 @@ final class SecretRotation {
     }
 
     Progress progress() {
-        return progress;
+        RewritePass last = pass;
+        List<String> damages = last == null ? List.of() : last.damages();
+        return progress.plus(new Progress(
+                List.of(),
+                damages.stream()
+                        .map(it -> "an object cannot get the new secret until it is repaired or deleted: " + it)
+                        .toList()));
     }
 
     void stop() {
@@ -83,6 +94,7 @@ final class SecretRotation {
     }
 
     void tick() {
+        forgetRepaired();
         if (isBusy || isStopped || settings.secret().previous().isEmpty()) {
             return;
         }
@@ -90,12 +102,12 @@ final class SecretRotation {
         if (storeId == null || !isController()) {
             pass = null;
             verifiedKey = "";
-            damages = List.of();
             progress = Progress.NONE;
             return;
         }
         isBusy = true;
-        (pass == null ? plan(storeId) : step(storeId, pass))
+        RewritePass last = pass;
+        (last == null || last.isDone() ? plan(storeId) : step(storeId, last))
                 .otherwise(cause -> {
                     progress = new Progress(
                             progress.notes(),
@@ -112,6 +124,22 @@ final class SecretRotation {
                 });
     }
 
+    /** A pass can take hours, and a repaired object must not be reported for that long. */
+    private void forgetRepaired() {
+        RewritePass last = pass;
+        Uuid storeId = dependencies.metadata().image().remote().storeId().orElse(null);
+        if (last == null || last.damages().isEmpty() || storeId == null || SteadyClock.nowMs() < nextRepairCheckMs) {
+            return;
+        }
+        nextRepairCheckMs = Long.MAX_VALUE;
+        threads.run(storeId, folder -> {
+                    last.forgetRepaired(folder);
+                    return true;
+                })
+                .onFailure(cause -> LOG.debug("the damaged objects cannot be checked", cause))
+                .onComplete(done -> nextRepairCheckMs = SteadyClock.nowMs() + REPAIR_CHECK_MS);
+    }
+
     private boolean isController() {
         return dependencies.metadata().image().controllerId() == dependencies.nodeId();
     }
@@ -124,6 +152,12 @@ final class SecretRotation {
                         folder -> new Found(folder.check(), folder.keys().current()))
                 .compose(found -> {
                     Marker marker = found.marker();
+                    wantedKey = found.wanted();
+                    RewritePass last = pass;
+                    pass = last != null && last.marker().equals(marker) ? last.next() : null;
+                    if (pass != null) {
+                        return Future.succeededFuture(0L);
+                    }
                     if (!marker.isChanging() && !marker.key().equals(found.wanted())) {
                         return begin(storeId, marker, new Marker(found.wanted(), marker.key()));
                     }
@@ -158,38 +192,50 @@ final class SecretRotation {
         return !isController()
                 ? Future.succeededFuture(0L)
                 : threads.run(storeId, folder -> {
-                    folder.keys().changeMarker(from, to);
-                    LOG.info(
-                            to.isChanging()
-                                    ? "all nodes have the new secret of the remote store; its objects are being rewritten"
-                                    : "all objects in the cluster's folder of the remote store have the new secret");
+                    if (folder.keys().changeMarker(from, to)) {
+                        LOG.info(describeChange(to, folder.keys().current()));
+                    }
                     return 0L;
                 });
+    }
+
+    /** Returns the log message for a new marker. A change that was open when the secret changed again ends first. */
+    static String describeChange(Marker to, String wantedKey) {
+        if (to.isChanging()) {
+            return "all nodes have the new secret of the remote store; its objects are being rewritten";
+        }
+        return to.key().equals(wantedKey)
+                ? "all objects in the cluster's folder of the remote store have the new secret"
+                : "an earlier change of the remote store's secret has ended. The objects still need"
+                        + " remote.storage.previous.secrets, and are now rewritten again";
+    }
+
+    /** Returns the notes about a pass for the status. */
+    static List<String> describePass(RewritePass pass, String wantedKey) {
+        String count = "pass " + pass.number() + " has up to " + pass.remaining()
+                + " objects left. Each pass visits all objects, until one finds nothing to rewrite";
+        return List.of(
+                "objects may still need a previous secret, or be unencrypted. Keep remote.storage.previous.secrets"
+                        + " until all are rewritten and checked",
+                pass.marker().key().equals(wantedKey)
+                        ? count
+                        : "an earlier change of the secret ends first, and then the passes begin again; " + count);
     }
 
     private Future<Long> step(Uuid storeId, RewritePass running) {
         long startNanos = System.nanoTime();
         return threads.run(storeId, running::step).compose(bytes -> {
-            if (running.isDone() || running.damages().size() > damages.size()) {
-                damages = running.damages().stream()
-                        .map(it -> "an object cannot get the new secret until it is repaired or deleted: " + it)
-                        .toList();
-            }
-            progress = new Progress(
-                    List.of("up to " + running.remaining()
-                            + " objects still need a previous secret, or are unencrypted."
-                            + " Keep remote.storage.previous.secrets until all are rewritten and checked"),
-                    damages);
+            progress = new Progress(describePass(running, wantedKey), List.of());
             if (!running.isDone()) {
                 long spentMs = (System.nanoTime() - startNanos) / 1_000_000;
                 return Future.succeededFuture(bytes * 1_000 / settings.rewriteBytesPerSecond() - spentMs);
             }
-            pass = null;
             Marker marker = running.marker();
             if (!running.isClean()) {
                 return Future.succeededFuture(
-                        damages.isEmpty() ? 0 : Math.min(RECHECK_MS, settings.retentionCheckMs()));
+                        running.damages().isEmpty() ? 0 : Math.min(RECHECK_MS, settings.retentionCheckMs()));
             }
+            pass = null;
             verifiedKey = marker.key();
             return marker.isChanging()
                     ? changeMarker(storeId, marker, Marker.of(marker.key()))

@@ -193,6 +193,10 @@ public final class TieringStatus {
      * exception.
      */
     synchronized void failed(Operation operation, Object subject, Throwable cause) {
+        if (cause instanceof FolderKeys.KeyChangedException) {
+            LOG.debug("{}: {}", subject, cause.getMessage());
+            return;
+        }
         errors.merge(operation, 1L, Long::sum);
         long nowMs = SteadyClock.nowMs();
         SequencedMap<Object, Failure> bySubject = failures.computeIfAbsent(operation, first -> new LinkedHashMap<>());

@@ -3,6 +3,7 @@ package io.tailrace.broker.tiered;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.tailrace.broker.store.DamagedObjectException;
 import io.tailrace.broker.store.DirectoryStore;
@@ -156,6 +157,55 @@ final class RewritePassTest {
         assertThat(path(0)).hasBinaryContent(damaged);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {Secrets.NONE, OLD})
+    void damageIsReportedAcrossPassesUntilTheObjectIsRepairedOrDeleted(String previous) throws IOException {
+        create(previous);
+        ClusterFolder during = folder(store, NEW, previous);
+        String name = logFolder.resolve(LogFolder.leaf(objects.getFirst()));
+        byte[] content = during.read(name, 0, 100_000);
+        for (int object = 0; object < 2; object++) {
+            byte[] damaged = Files.readAllBytes(path(object));
+            damaged[damaged.length - 1] ^= 1;
+            Files.write(path(object), damaged);
+        }
+        RewritePass pass = run(during, begin(during)).next();
+        pass.forgetRepaired(during);
+        assertThat(pass.damages()).hasSize(2);
+
+        Files.delete(path(1));
+        pass.forgetRepaired(during);
+        assertThat(pass.damages()).singleElement().asString().contains(name);
+
+        try (ObjectStore.Upload upload = during.replace(name)) {
+            upload.write(content, content.length);
+            upload.finish();
+        }
+        pass.forgetRepaired(during);
+        assertThat(pass.damages()).isEmpty();
+    }
+
+    @Test
+    void theEndOfAnEarlierChangeIsNotAnnouncedAsTheEndOfTheLatest() throws IOException {
+        create(Secrets.NONE);
+        Marker earlier = begin(folder(store, OLD, Secrets.NONE));
+        ClusterFolder during = folder(store, NEW, OLD, Secrets.NONE);
+        String wanted = during.keys().current();
+        Marker between = Marker.of(earlier.key());
+
+        assertThat(SecretRotation.describePass(run(during, earlier).next(), wanted))
+                .anyMatch(it -> it.contains("an earlier change") && it.contains("pass 2"));
+        assertThat(during.keys().changeMarker(earlier, between)).isTrue();
+        assertThat(SecretRotation.describeChange(between, wanted))
+                .contains("still need remote.storage.previous.secrets")
+                .doesNotContain("have the new secret");
+
+        Marker latest = begin(during);
+        assertThat(during.keys().changeMarker(earlier, between)).isFalse();
+        assertThat(SecretRotation.describePass(run(during, latest), wanted)).noneMatch(it -> it.contains("earlier"));
+        assertThat(SecretRotation.describeChange(Marker.of(wanted), wanted)).contains("have the new secret");
+    }
+
     @Test
     void aPlainObjectIsRejectedOnceTheStoreIsEncrypted() throws IOException {
         create(Secrets.NONE);
@@ -180,7 +230,12 @@ final class RewritePassTest {
         try (ObjectStore.Upload upload = during.upload("late")) {
             upload.write(new byte[1], 1);
             begin(during);
-            assertThatThrownBy(upload::finish).hasMessageContaining("has changed");
+            Throwable failure = catchThrowable(upload::finish);
+            assertThat(failure).hasMessageContaining("has changed");
+
+            TieringStatus status = new TieringStatus();
+            status.failed(TieringStatus.Operation.UPLOAD, "late", failure);
+            assertThat(status.problems(true)).isEmpty();
         }
     }
 
