@@ -122,12 +122,21 @@ final class TieringDeployment implements CommandConfigsApi.Resource {
                     .map(rows -> CommandConfigsApi.described(request, Outcome.ok(), rows.entrySet()))
                     .otherwise(cause -> CommandConfigsApi.described(request, refused(cause), List.of()));
         }
+        return tiering.map(TieringVerticle::loadStatus)
+                .orElseGet(() -> Future.succeededFuture(true))
+                .map(isLoaded -> CommandConfigsApi.described(
+                        request, Outcome.ok(), rows(isLoaded).entrySet()));
+    }
+
+    private Map<String, String> rows(boolean isLoaded) {
         String place = rules.map(it -> it.address().toString()).orElse("");
         Progress progress = tiering.map(TieringVerticle::progress).orElse(Progress.NONE);
         List<String> problems = new ArrayList<>(problems(true));
         problems.addAll(progress.problems());
-        Map<String, String> rows = TieringReport.rows(place, status.topics(), problems, progress.notes());
-        return Future.succeededFuture(CommandConfigsApi.described(request, Outcome.ok(), rows.entrySet()));
+        if (!isLoaded) {
+            problems.add("the status is not complete yet, because the node is still reading the remote store");
+        }
+        return TieringReport.rows(place, status.topics(), problems, progress.notes());
     }
 
     @Override

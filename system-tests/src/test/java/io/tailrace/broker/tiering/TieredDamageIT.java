@@ -156,6 +156,7 @@ final class TieredDamageIT {
 
             node.restart();
 
+            assertThat(Tiers.get(node, "v1/admin/tiering")).containsAnyOf(problem, "not complete yet");
             eventually(() -> {
                 assertThat(Backups.command(node, "tiering", "status"))
                         .contains(problem)

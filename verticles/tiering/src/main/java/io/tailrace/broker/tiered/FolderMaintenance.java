@@ -6,6 +6,7 @@ import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.io.IOException;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
@@ -34,6 +35,7 @@ final class FolderMaintenance {
     /** The remote logs in the metadata at the previous tick, or null if this node was not the controller then. */
     private @Nullable RemoteImage previousLogs;
 
+    private final Promise<Void> firstCheck = Promise.promise();
     private long nextCheckMs = Long.MIN_VALUE;
     private long nextSweepMs;
     private boolean isBusy;
@@ -42,6 +44,11 @@ final class FolderMaintenance {
         this.settings = settings;
         this.dependencies = dependencies;
         this.threads = threads;
+    }
+
+    /** Completes once the status has the problems that are noted in the folder, or a failure to read them. Thread-safe. */
+    Future<Void> firstCheck() {
+        return firstCheck.future();
     }
 
     void tick(ClusterImage image, boolean hasTieredTopics) {
@@ -62,9 +69,10 @@ final class FolderMaintenance {
         } else if (nowMs >= nextCheckMs) {
             nextCheckMs = nowMs + Math.min(CHECK_INTERVAL_MS, Math.max(RETRY_MS, settings.sweepIntervalMs()));
             run(
-                    TieringStatus.Operation.CHECK,
-                    inStore(storeId, folder -> check(folder, image))
-                            .onFailure(cause -> nextCheckMs = SteadyClock.nowMs() + RETRY_MS));
+                            TieringStatus.Operation.CHECK,
+                            inStore(storeId, folder -> check(folder, image))
+                                    .onFailure(cause -> nextCheckMs = SteadyClock.nowMs() + RETRY_MS))
+                    .onComplete(reported -> firstCheck.tryComplete());
         } else if (isController && nowMs >= nextSweepMs) {
             nextSweepMs = nowMs + settings.sweepIntervalMs();
             run(TieringStatus.Operation.DELETE, sweep(storeId, image));
@@ -145,10 +153,10 @@ final class FolderMaintenance {
                 .mapEmpty();
     }
 
-    private void run(TieringStatus.Operation operation, Future<?> work) {
+    private Future<?> run(TieringStatus.Operation operation, Future<?> work) {
         isBusy = true;
-        work.onSuccess(done -> dependencies.status().succeeded(operation, settings.address()))
+        return work.onSuccess(done -> dependencies.status().succeeded(operation, settings.address()))
                 .onFailure(cause -> dependencies.status().failed(operation, settings.address(), cause))
-                .onComplete(done -> isBusy = false);
+                .andThen(done -> isBusy = false);
     }
 }

@@ -37,6 +37,7 @@ public final class TieringVerticle extends VerticleBase {
 
     private static final Logger LOG = LoggerFactory.getLogger(TieringVerticle.class);
     private static final long TICK_MS = 2_000;
+    private static final long LOAD_TIMEOUT_MS = 3_000;
     private static final int MAX_UPLOADS = 4;
     private static final int MAX_SURVEYS = 4;
     private static final int MAX_SPLITS = 2;
@@ -108,6 +109,23 @@ public final class TieringVerticle extends VerticleBase {
     /** Describes the change of the secret and the recalls. Any thread may call this. */
     public Progress progress() {
         return isStarted ? changes.progress() : Progress.NONE;
+    }
+
+    /**
+     * Waits a short time until the node has read the problems that are noted in the store. Returns false if the status
+     * still lacks them. The result always succeeds. Any thread may call this.
+     */
+    public Future<Boolean> loadStatus() {
+        if (dependencies.metadata().image().remote().storeId().isEmpty()
+                || (isStarted && folder.firstCheck().isComplete())) {
+            return Future.succeededFuture(true);
+        }
+        return onContext(() -> {
+                    folder.tick(dependencies.metadata().image(), false);
+                    return Future.any(folder.firstCheck(), vertx.timer(LOAD_TIMEOUT_MS));
+                })
+                .map(waited -> folder.firstCheck().isComplete())
+                .otherwise(false);
     }
 
     /** Serves {@code tailrace tiering list} from any thread. The result is empty while the work continues. */
