@@ -77,7 +77,7 @@ public final class BackupStatus {
             rows.put(BackupProtocol.POINT_MS, Long.toString(known.lastPointMs()));
             rows.put(BackupProtocol.AGE_MS, Long.toString(ageMs));
         }
-        rows.put(BackupProtocol.VERIFIED_MS, Long.toString(known.verifiedMs()));
+        rows.put(BackupProtocol.VERIFIED_MS, Long.toString(known.lastPointMs() > 0 ? known.verifiedMs() : 0));
         rows.put(BackupProtocol.UNVERIFIED, Integer.toString(known.unverified()));
         putLines(rows, BackupProtocol.PROBLEM, problems(known, image, nowMs));
         putLines(

@@ -7,7 +7,9 @@ import io.tailrace.broker.backup.format.BackupFolder;
 import io.tailrace.broker.backup.format.PointName;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.protocol.BackupProtocol;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Consumer;
@@ -87,6 +89,15 @@ final class BackupStatusTest {
         status.state(cluster.state.with("the store is away"));
 
         assertThat(status.problemCount(nowMs - HOUR_MS + 60_000)).isOne();
+    }
+
+    @Test
+    void nothingIsVerifiedBeforeTheFirstPoint() {
+        BackupStatus status = new BackupStatus(ModelCluster.rules(HOUR_MS, 0), new NoMetadata(), () -> steadyMs);
+
+        status.state(new BackupState("f", 0, 0, "", 0, nowMs, 0, List.of(), List.of(), List.of()));
+
+        assertThat(status.rows(nowMs)).containsEntry(BackupProtocol.VERIFIED_MS, "0");
     }
 
     private static final class NoMetadata implements MetadataView {
