@@ -27,6 +27,12 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code tailrace tiering list} and {@code tailrace tiering attach}, which recover topics from the remote store alone. */
 public final class StoreVerbs {
+    /** Only the records show which transactions lack their markers, and attaching downloads none. */
+    private static final String LOST_MARKERS =
+            "If producers used transactions, the last commit markers may not have been"
+                    + " uploaded. Consumers get those records here, but after a restore from this cluster's backup,"
+                    + " read_committed consumers do not.";
+
     private static final String LIST = "tiering list";
 
     private StoreVerbs() {}
@@ -114,7 +120,8 @@ public final class StoreVerbs {
         List<String> problems = new ArrayList<>();
         listing.problems().forEach(it -> problems.add(it.folder() + ": " + it.text()));
         if (topics.isEmpty() && !call.words().isEmpty()) {
-            problems.add("the store describes no topic " + call.word(0));
+            problems.add((problems.isEmpty() ? "the store" : "the readable part of the store") + " describes no topic "
+                    + call.word(0));
         }
         String own = listing.ownFolder().isEmpty() ? null : listing.ownFolder();
         if (call.has("--json")) {
@@ -129,7 +136,8 @@ public final class StoreVerbs {
             call.out()
                     .println("Remote store: " + listing.place()
                             + (own == null ? "" : "; this cluster writes to " + own));
-            call.out().print(topics.isEmpty() ? "No topic is described there\n" : topics.text());
+            String empty = listing.problems().isEmpty() ? "No topic is described there\n" : "";
+            call.out().print(topics.isEmpty() ? empty : topics.text());
             call.out().print(partitions.isEmpty() ? "" : "\n" + partitions.text());
             problems.forEach(problem -> call.out().println("Problem: " + problem));
         }
@@ -186,6 +194,7 @@ public final class StoreVerbs {
         } else {
             if (!reports.isEmpty() && !call.has("--dry-run")) {
                 call.out().println("Keep the folder " + folder + ": it still has the attached records.");
+                call.out().println(LOST_MARKERS);
             }
             call.out().flush();
             problems.forEach(problem -> call.err().println(CommandLine.errorLine(problem)));

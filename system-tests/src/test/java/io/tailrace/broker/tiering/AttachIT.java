@@ -68,13 +68,14 @@ final class AttachIT {
                 .endsWith("exit 0");
         assertThat(Stores.listOffline(Map.of("remote.storage.to", store().toString())))
                 .contains("remote.storage.secret", "exit 1")
-                .doesNotContain("events");
+                .doesNotContain("events", "No topic is described");
 
         try (BrokerFixture node = start("second", SECRET);
                 Admin admin = node.admin()) {
             assertThat(tiering(node, "attach", "--all", "--dry-run")).contains("Would attach events", "exit 0");
             assertThat(admin.listTopics().names().get()).isEmpty();
-            assertThat(tiering(node, "attach", "--all")).contains("Attached events", "26 offsets", "exit 0");
+            assertThat(tiering(node, "attach", "--all"))
+                    .contains("Attached events", "26 offsets", "commit markers", "exit 0");
             assertThat(read(node, EVENTS)).isEqualTo(numbers(4, 30));
             assertThat(setting(admin, "events", "max.message.bytes")).isEqualTo("12345");
 
