@@ -468,13 +468,21 @@ final class SharedAddressIT {
         assertThat(raw(socket(CLIENT, FIRST_PORT)).isHungUpOn()).isTrue();
         assertLogged("it asks for node 0, which is not in the cluster");
 
-        assertThat(errors(byName(socket(CLIENT, NAME_PORT), null), "spread", 1))
-                .containsExactly(Errors.NOT_LEADER_OR_FOLLOWER);
+        RawClient nameless = byName(socket(CLIENT, NAME_PORT), null);
+        RawClient fixed = byName(socket(CLIENT, NAME_PORT), "node-3.kafka.test");
+        RawClient fixedLookups = byName(socket(CLIENT, NAME_PORT), "node-3.kafka.test");
+        eventually(() -> {
+            assertThat(errors(nameless, "spread", 1)).containsExactly(Errors.NOT_LEADER_OR_FOLLOWER);
+            assertThat(errors(fixed, "spread", 1)).containsExactly(Errors.NOT_LEADER_OR_FOLLOWER);
+            assertThat(addresses(fixedLookups)).hasSize(3);
+            assertThat(LINES).anyMatch(it -> it.contains("it names no node, but"));
+            assertThat(LINES).anyMatch(it -> it.contains("it names this node, but"));
+        });
         assertLogged(
                 "it names no node, but its requests are for another. The client must send each node's own host name");
 
-        RawClient fixed = byName(socket(CLIENT, NAME_PORT), "node-3.kafka.test");
         for (int i = 0; i < 50; i++) {
+            addresses(fixedLookups);
             errors(fixed, "spread", 1);
         }
         assertThat(LINES)

@@ -143,15 +143,16 @@ final class ConnectionServices {
         }
     }
 
-    void relayFailed(InetSocketAddress remote, int nodeId, Throwable failure) {
+    void relayFailed(InetSocketAddress remote, int nodeId, String reason) {
         deps.metrics().relayFailed();
         if (mayLog()) {
             LOG.warn(
-                    "cannot relay: listener={} remote={} node={} reason={}",
+                    "cannot relay: listener={} remote={} node={} reason={}. Check that the node runs, is not overloaded,"
+                            + " and that its cluster port is reachable",
                     config.name(),
                     remote,
                     nodeId,
-                    failure.getMessage());
+                    reason);
         }
     }
 

@@ -124,6 +124,7 @@ public final class KafkaListener {
 
         private final Routing routing;
         private final AtomicInteger turn = new AtomicInteger();
+        private final WrongNodeWatch.Refreshes refreshes = new WrongNodeWatch.Refreshes();
         private volatile @Nullable Supplier<SslHandler> handlers;
 
         Routed(Routing routing) {
@@ -137,6 +138,11 @@ public final class KafkaListener {
             } catch (Exception e) {
                 return Future.failedFuture(e);
             }
+        }
+
+        @Override
+        public WrongNodeWatch.Refreshes refreshes() {
+            return refreshes;
         }
 
         @Override

@@ -78,6 +78,11 @@ final class Relay {
         return nodeId;
     }
 
+    /** Returns true once the target has accepted the stream. */
+    boolean isConnected() {
+        return target != null;
+    }
+
     /** Returns a small buffer for the next read while memory is short, or else null for one of the usual size. */
     @Nullable
     ByteBuf readBuffer() {
@@ -125,7 +130,7 @@ final class Relay {
             return "its relayed bytes have not been read for " + stalledMs + " ms";
         }
         return Math.max(inbound.endedMs(nowMs), outbound.endedMs(nowMs)) > rules.authenticationMs()
-                ? "only one side of its relay has closed"
+                ? "only one side of its relay has closed. Check whether node " + nodeId + " or the client is paused or overloaded"
                 : null;
     }
 

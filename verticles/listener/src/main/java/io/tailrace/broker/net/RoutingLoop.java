@@ -36,6 +36,8 @@ final class RoutingLoop {
 
         Routing routing();
 
+        WrongNodeWatch.Refreshes refreshes();
+
         /** Returns null for a plaintext listener. */
         @Nullable
         SslHandler newTlsHandler();
@@ -77,6 +79,10 @@ final class RoutingLoop {
 
     ConnectionServices services() {
         return services;
+    }
+
+    WrongNodeWatch.Refreshes refreshes() {
+        return listener.refreshes();
     }
 
     LoopConnections connections() {
@@ -169,7 +175,7 @@ final class RoutingLoop {
                             Channels.strip(opened.result(), header);
                             relay.connect(opened.result());
                         } else if (relays.contains(relay)) {
-                            services.relayFailed(relay.address(), nodeId, opened.cause());
+                            services.relayFailed(relay.address(), nodeId, String.valueOf(opened.cause().getMessage()));
                             relay.close();
                         }
                         queue.inFlight--;
@@ -185,10 +191,15 @@ final class RoutingLoop {
         long nowMs = SteadyClock.nowMs();
         for (Relay relay : List.copyOf(relays)) {
             String reason = relay.expired(nowMs, services.config().connections());
-            if (reason != null) {
-                services.broken(relay.address(), reason);
-                relay.close();
+            if (reason == null) {
+                continue;
             }
+            if (relay.isConnected()) {
+                services.broken(relay.address(), reason);
+            } else {
+                services.relayFailed(relay.address(), relay.nodeId(), reason);
+            }
+            relay.close();
         }
         if (relays.isEmpty()) {
             context.owner().cancelTimer(sweepId);

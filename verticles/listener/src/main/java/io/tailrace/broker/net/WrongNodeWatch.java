@@ -3,6 +3,8 @@ package io.tailrace.broker.net;
 
 import io.tailrace.broker.request.RequestContext;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
@@ -18,25 +20,37 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * Notices that a client of a shared address has reached another node than it meant, and logs the remedy. It wraps the
  * throttle of one connection, which sees every response, and stops looking after the first success.
+ *
+ * <p>A correct client gets the same errors while leaders move, but goes elsewhere after it has refreshed its metadata. So
+ * only errors that outlast several refreshes count. A client with a fixed name refreshes at this node, on any of its
+ * connections. One without a name may refresh at any node, so its refreshes are assumed.
  */
 final class WrongNodeWatch implements RequestThrottle {
 
-    /** A client that names this node also gets these errors while leaders move, but then goes elsewhere. */
-    private static final int MAX_ERRORS_IF_NAMED = 5;
+    private static final int MIN_REFRESHES = 3;
+
+    /** This node may learn later than the client that it is the leader, and refreshes do not help until then. */
+    private static final long MIN_DURATION_MS = 5_000;
 
     private final ConnectionServices services;
+    private final Refreshes refreshes;
     private final boolean namesNode;
     private int errors;
+    private long firstErrorMs;
+    private int refreshesAtLastError;
     private boolean done;
 
-    WrongNodeWatch(ConnectionServices services, boolean namesNode) {
+    WrongNodeWatch(ConnectionServices services, Refreshes refreshes, boolean namesNode) {
         this.services = services;
+        this.refreshes = refreshes;
         this.namesNode = namesNode;
     }
 
     @Override
     public int throttleMs(RequestContext context, ApiKeys api, ApiMessage response, Work work) {
-        if (!done) {
+        if (api == ApiKeys.METADATA || api == ApiKeys.FIND_COORDINATOR) {
+            refreshes.add(context);
+        } else if (!done) {
             check(context, errorCodes(response).map(Errors::forCode).toList());
         }
         return services.deps().throttle().throttleMs(context, api, response, work);
@@ -46,8 +60,7 @@ final class WrongNodeWatch implements RequestThrottle {
         boolean isMisdirected = codes.contains(Errors.NOT_LEADER_OR_FOLLOWER) || codes.contains(Errors.NOT_COORDINATOR);
         if (codes.contains(Errors.NONE)) {
             done = true;
-        } else if (codes.contains(Errors.REBOOTSTRAP_REQUIRED)
-                || isMisdirected && (!namesNode || ++errors >= MAX_ERRORS_IF_NAMED)) {
+        } else if (codes.contains(Errors.REBOOTSTRAP_REQUIRED) || isMisdirected && staysWrong(context)) {
             done = true;
             services.advise(
                     context.remote(),
@@ -55,6 +68,39 @@ final class WrongNodeWatch implements RequestThrottle {
                             + " client must send each node's own host name in TLS (SNI), not none or a fixed one, or"
                             + " shared.listeners must name nodes by port. The load balancer must pass TLS and the port on"
                             + " unchanged");
+        }
+    }
+
+    /** Counts the first error and each that follows a refresh. Returns true if stale metadata no longer explains them. */
+    private boolean staysWrong(RequestContext context) {
+        int count = refreshes.count(context);
+        if (errors == 0) {
+            firstErrorMs = context.receivedMs();
+        } else if (namesNode && count == refreshesAtLastError) {
+            return false;
+        }
+        refreshesAtLastError = count;
+        return ++errors > MIN_REFRESHES && context.receivedMs() - firstErrorMs >= MIN_DURATION_MS;
+    }
+
+    /**
+     * Counts the lookups of leaders and coordinators by client address and client id, for all event loops of a listener.
+     * The table has a fixed size, so clients may share a counter.
+     */
+    static final class Refreshes {
+
+        private final AtomicIntegerArray counts = new AtomicIntegerArray(4096);
+
+        void add(RequestContext context) {
+            counts.incrementAndGet(slot(context));
+        }
+
+        int count(RequestContext context) {
+            return counts.get(slot(context));
+        }
+
+        private int slot(RequestContext context) {
+            return Math.floorMod(Objects.hash(context.remote().getAddress(), context.clientId()), counts.length());
         }
     }
 

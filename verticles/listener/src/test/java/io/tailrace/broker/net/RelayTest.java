@@ -50,7 +50,13 @@ final class RelayTest {
             Vertx.vertx(new VertxOptions().setPreferNativeTransport(true).setEventLoopPoolSize(2));
     private final NetClient dialler = vertx.createNetClient();
     private final int firstPort = FreePorts.inARow(4);
-    private final ListenerDependencies relayDeps = ListenerDependencies.plain(RequestBudget.ofThisMachine());
+    private final AtomicInteger failedRelays = new AtomicInteger();
+    private final ListenerDependencies relayDeps = ListenerDependencies.plain(RequestBudget.ofThisMachine(), new ListenerMetrics() {
+        @Override
+        public void relayFailed() {
+            failedRelays.incrementAndGet();
+        }
+    });
     private final ListenerDependencies targetDeps = ListenerDependencies.plain(new RequestBudget(1 << 20));
     private final AtomicInteger produced = new AtomicInteger();
     private final Set<Boolean> ranOnClusterLoop = ConcurrentHashMap.newKeySet();
@@ -160,10 +166,12 @@ final class RelayTest {
         try (RawClient client = connect()) {
             assertThat(client.isHungUpOn()).isTrue();
         }
+        assertThat(failedRelays).hasValue(1);
         await(clusterPort.close());
         try (RawClient client = connect()) {
             assertThat(client.isHungUpOn()).isTrue();
         }
+        assertThat(failedRelays).hasValue(2);
         assertAllReleased();
     }
 
