@@ -4,6 +4,7 @@ package io.tailrace.cluster.metadata;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The racks in which a topic wants its leaders. The controller sorts each replica list by them, because elections take
@@ -44,6 +45,13 @@ public record LeaderRacks(List<String> names, Map<Integer, BrokerImage> nodes) {
     /** Returns true if no replica is in a better rack than the node. */
     public boolean isBest(int node, List<Integer> replicas) {
         return names.isEmpty() || replicas.stream().noneMatch(other -> rank(other) < rank(node));
+    }
+
+    /** Returns the named racks that have no node. */
+    public List<String> unknown() {
+        return names.stream()
+                .filter(name -> nodes.values().stream().noneMatch(node -> node.rack().equals(Optional.of(name))))
+                .toList();
     }
 
     /** Returns true if racks are named, but none of them has a node. */

@@ -21,6 +21,7 @@ import io.tailrace.cluster.metadata.ControllerRequest.Reassignment;
 import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.UnknownRacks;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -154,6 +155,24 @@ class LeaderRacksTest {
         assertThat(alter("b").message()).contains("Upgrade it first");
     }
 
+    @Test
+    void anUnknownRackAmongKnownOnesCausesAWarning() {
+        var creation = ControllerHarness.create(
+                new NewTopic("a", 1, 3, new TreeMap<>(), Map.of(LeaderRacks.KEY, Optional.of("aa,b"))));
+        upgrade();
+        cluster.harness.ask(creation);
+        assertThat(UnknownRacks.warnings(creation, cluster.harness.published()))
+                .singleElement().asString().contains("topic=a", "[aa]");
+
+        assertThat(warningsAfterSetting("a,b")).isEmpty();
+        assertThat(warningsAfterSetting("b,cc")).singleElement().asString().contains("[cc]");
+    }
+
+    private List<String> warningsAfterSetting(String racks) {
+        assertThat(set(racks).isOk()).isTrue();
+        return UnknownRacks.warnings(alteration(racks), cluster.harness.published());
+    }
+
     private void upgrade() {
         for (BrokerImage node :
                 List.copyOf(cluster.harness.published().brokers().values())) {
@@ -179,10 +198,13 @@ class LeaderRacksTest {
         return alter(racks);
     }
 
-    private Outcome alter(String racks) {
+    private static AlterConfigs alteration(String racks) {
         ConfigChange change = new ConfigChange(ConfigOperation.SET, LeaderRacks.KEY, Optional.of(racks));
-        var reply = (ControllerReply.ConfigsAltered) cluster.harness.ask(new AlterConfigs(
-                List.of(new ConfigAlteration(ConfigTarget.topic("a"), List.of(change))), false, false));
+        return new AlterConfigs(List.of(new ConfigAlteration(ConfigTarget.topic("a"), List.of(change))), false, false);
+    }
+
+    private Outcome alter(String racks) {
+        var reply = (ControllerReply.ConfigsAltered) cluster.harness.ask(alteration(racks));
         return reply.targets().getFirst().outcome();
     }
 

@@ -38,6 +38,7 @@ import io.tailrace.cluster.metadata.ControllerRequest.UnregisterBroker;
 import io.tailrace.cluster.metadata.LogPosition;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.cluster.metadata.UnknownRacks;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -224,7 +225,7 @@ public final class ControllerVerticle extends VerticleBase {
                     take(new VotersKnown(voteKeeper.voters()));
                 }
             }
-            return submit(ask.request());
+            return submit(ask.request()).onSuccess(reply -> UnknownRacks.warnings(ask.request(), images.image()).forEach(LOG::warn));
         }
         if (call instanceof AskVote vote) {
             return votes.set(vertx, vote)
