@@ -134,7 +134,7 @@ public final class Broker {
     private Future<Void> giveUp(Throwable failure) {
         Future<Void> stopped = stop();
         stopped.timeout(1, TimeUnit.SECONDS)
-                .onFailure(slow -> LOG.info(
+                .onFailure(slow -> LOG.error(
                         "node={} cannot start, and stops: {}", config.node().id(), failure.toString()));
         return stopped.timeout(STOP_TIMEOUT_MS, TimeUnit.MILLISECONDS)
                 .onFailure(stuck ->

@@ -50,7 +50,8 @@ public record LeaderRacks(List<String> names, Map<Integer, BrokerImage> nodes) {
     /** Returns the named racks that have no node. */
     public List<String> unknown() {
         return names.stream()
-                .filter(name -> nodes.values().stream().noneMatch(node -> node.rack().equals(Optional.of(name))))
+                .filter(name ->
+                        nodes.values().stream().noneMatch(node -> node.rack().equals(Optional.of(name))))
                 .toList();
     }
 

@@ -15,7 +15,8 @@ public final class UnknownRacks {
     public static List<String> warnings(ControllerRequest request, ClusterImage image) {
         return topics(request)
                 .flatMap(topic -> {
-                    List<String> unknown = LeaderRacks.of(image.configs(topic), image).unknown();
+                    List<String> unknown =
+                            LeaderRacks.of(image.configs(topic), image).unknown();
                     return unknown.isEmpty()
                             ? Stream.<String>empty()
                             : Stream.of("topic=" + topic.name() + " names racks without a node in " + LeaderRacks.KEY
@@ -26,12 +27,15 @@ public final class UnknownRacks {
 
     private static Stream<ConfigTarget> topics(ControllerRequest request) {
         return switch (request) {
-            case CreateTopics it -> it.topics().stream()
-                    .filter(topic -> topic.configs().containsKey(LeaderRacks.KEY))
-                    .map(topic -> ConfigTarget.topic(topic.name()));
-            case AlterConfigs it -> it.alterations().stream()
-                    .filter(alteration -> alteration.changes().stream().anyMatch(change -> change.key().equals(LeaderRacks.KEY)))
-                    .map(alteration -> alteration.target());
+            case CreateTopics it ->
+                it.topics().stream()
+                        .filter(topic -> topic.configs().containsKey(LeaderRacks.KEY))
+                        .map(topic -> ConfigTarget.topic(topic.name()));
+            case AlterConfigs it ->
+                it.alterations().stream()
+                        .filter(alteration -> alteration.changes().stream()
+                                .anyMatch(change -> change.key().equals(LeaderRacks.KEY)))
+                        .map(alteration -> alteration.target());
             default -> Stream.empty();
         };
     }

@@ -162,7 +162,9 @@ class LeaderRacksTest {
         upgrade();
         cluster.harness.ask(creation);
         assertThat(UnknownRacks.warnings(creation, cluster.harness.published()))
-                .singleElement().asString().contains("topic=a", "[aa]");
+                .singleElement()
+                .asString()
+                .contains("topic=a", "[aa]");
 
         assertThat(warningsAfterSetting("a,b")).isEmpty();
         assertThat(warningsAfterSetting("b,cc")).singleElement().asString().contains("[cc]");

@@ -225,7 +225,8 @@ public final class ControllerVerticle extends VerticleBase {
                     take(new VotersKnown(voteKeeper.voters()));
                 }
             }
-            return submit(ask.request()).onSuccess(reply -> UnknownRacks.warnings(ask.request(), images.image()).forEach(LOG::warn));
+            return submit(ask.request()).onSuccess(reply -> UnknownRacks.warnings(ask.request(), images.image())
+                    .forEach(LOG::warn));
         }
         if (call instanceof AskVote vote) {
             return votes.set(vertx, vote)

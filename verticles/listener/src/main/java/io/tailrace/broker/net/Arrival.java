@@ -171,7 +171,10 @@ final class Arrival extends ChannelInboundHandlerAdapter {
         release = () -> {}; // the connection releases it
         boolean isShared = loop.routing().shared().isPresent();
         loop.connections()
-                .serve(context, client, isShared ? services.with(new WrongNodeWatch(services, loop.refreshes(), namesNode)) : services);
+                .serve(
+                        context,
+                        client,
+                        isShared ? services.with(new WrongNodeWatch(services, loop.refreshes(), namesNode)) : services);
         channel.pipeline().remove(this);
     }
 

@@ -130,7 +130,8 @@ final class Relay {
             return "its relayed bytes have not been read for " + stalledMs + " ms";
         }
         return Math.max(inbound.endedMs(nowMs), outbound.endedMs(nowMs)) > rules.authenticationMs()
-                ? "only one side of its relay has closed. Check whether node " + nodeId + " or the client is paused or overloaded"
+                ? "only one side of its relay has closed. Check whether node " + nodeId
+                        + " or the client is paused or overloaded"
                 : null;
     }
 

@@ -175,7 +175,10 @@ final class RoutingLoop {
                             Channels.strip(opened.result(), header);
                             relay.connect(opened.result());
                         } else if (relays.contains(relay)) {
-                            services.relayFailed(relay.address(), nodeId, String.valueOf(opened.cause().getMessage()));
+                            services.relayFailed(
+                                    relay.address(),
+                                    nodeId,
+                                    String.valueOf(opened.cause().getMessage()));
                             relay.close();
                         }
                         queue.inFlight--;

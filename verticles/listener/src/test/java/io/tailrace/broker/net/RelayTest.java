@@ -51,12 +51,13 @@ final class RelayTest {
     private final NetClient dialler = vertx.createNetClient();
     private final int firstPort = FreePorts.inARow(4);
     private final AtomicInteger failedRelays = new AtomicInteger();
-    private final ListenerDependencies relayDeps = ListenerDependencies.plain(RequestBudget.ofThisMachine(), new ListenerMetrics() {
-        @Override
-        public void relayFailed() {
-            failedRelays.incrementAndGet();
-        }
-    });
+    private final ListenerDependencies relayDeps =
+            ListenerDependencies.plain(RequestBudget.ofThisMachine(), new ListenerMetrics() {
+                @Override
+                public void relayFailed() {
+                    failedRelays.incrementAndGet();
+                }
+            });
     private final ListenerDependencies targetDeps = ListenerDependencies.plain(new RequestBudget(1 << 20));
     private final AtomicInteger produced = new AtomicInteger();
     private final Set<Boolean> ranOnClusterLoop = ConcurrentHashMap.newKeySet();
