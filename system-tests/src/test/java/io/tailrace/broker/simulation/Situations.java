@@ -58,7 +58,7 @@ public final class Situations {
         }
     }
 
-    @Alters(value = "ProducerStates.skipCorruptMarker", lastArgument = true)
+    @Alters(value = "LongConsumer.accept", in = "ProducerLoader", lastArgument = true)
     public static long onCorruptMarker(long offset) {
         cluster.count(CORRUPT_MARKER);
         return offset;
