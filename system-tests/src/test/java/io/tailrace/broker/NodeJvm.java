@@ -98,7 +98,7 @@ public final class NodeJvm {
             List<String> flags = new ArrayList<>(QUICK_START);
             flags.addAll(
                     isAot
-                            ? List.of("-XX:AOTCache=" + file, "-XX:-AOTReplayTraining")
+                            ? List.of("-XX:AOTCache=" + file, "-XX:-AOTReplayTraining", "-Xlog:aot*=off")
                             : List.of("-XX:SharedArchiveFile=" + file));
             return flags;
         } catch (IOException e) {

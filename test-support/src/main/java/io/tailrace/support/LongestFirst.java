@@ -17,6 +17,7 @@ public final class LongestFirst implements ClassOrderer {
             "TutorialIT",
             "ConsoleRecordsIT",
             "ChaosIT",
+            "EverythingIT",
             "ShareMeasuresIT",
             "TieredStorageIT",
             "ClockStepsIT",
