@@ -12,7 +12,7 @@ import io.tailrace.log.segment.Segments;
  * io.tailrace.log.disk.StorageException} under the same conditions as those of {@link PartitionLog}.
  */
 public final class MissingSegments {
-    /** The result for an offset that is in no hole. */
+    /** Returned if no segment is missing at the offset, or if there is no next segment. */
     public static final long NONE = -1;
 
     /** A segment that covers more offsets may be followed by an intended gap. A log loses its markers when it moves. */

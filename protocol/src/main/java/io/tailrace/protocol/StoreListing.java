@@ -68,7 +68,7 @@ public record StoreListing(
 
     public record Partition(String folder, int index, long startOffset, long endOffset, long bytes) {}
 
-    /** Something in a folder that the listing leaves out. */
+    /** Explains why the listing omits a folder, or a part of it. */
     public record Problem(String folder, String text) {}
 
     public Map<String, String> rows() {

@@ -109,7 +109,7 @@ final class FolderKeys {
                 || (key.equals(Secrets.NONE) && secrets.previous().contains(Secrets.NONE));
     }
 
-    /** Returns the only key that objects can have for this node, or empty if they are plain or its secret changes. */
+    /** Returns the current key, or empty if the store is not encrypted or previous secrets are still configured. */
     Optional<StoreKey> onlyKey() {
         return secrets.previous().isEmpty() ? Optional.ofNullable(keys.get(current())) : Optional.empty();
     }

@@ -100,7 +100,7 @@ final class RewritePass {
         }
     }
 
-    /** Lists a folder or visits an object, and returns the bytes to charge. After a failure the step can be repeated. */
+    /** Lists one folder or processes one object, and returns the bytes that count against the rate limit. Safe to retry. */
     long step(ClusterFolder folder) throws IOException {
         if (!isListed) {
             begin(folder);

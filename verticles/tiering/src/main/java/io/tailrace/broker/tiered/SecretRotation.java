@@ -79,7 +79,7 @@ final class SecretRotation {
         isStopped = true;
     }
 
-    /** Implements {@link StorePeers.CanChangeKey}. */
+    /** Tells the controller whether this node has both keys of a rotation; see {@link StorePeers.CanChangeKey}. */
     Future<Boolean> canChange(StorePeers.CanChangeKey call) {
         return dependencies
                 .metadata()
