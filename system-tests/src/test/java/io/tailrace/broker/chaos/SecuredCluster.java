@@ -527,11 +527,14 @@ final class SecuredCluster implements AutoCloseable {
                 "NullPointerException|OutOfMemoryError|StackOverflowError|AssertionError|LEAK:|ClassCastException"
                         + "|IndexOutOfBoundsException|ConcurrentModificationException|IllegalReferenceCountException");
         for (int node : startedMs.keySet()) {
-            processes.printed(node).stream()
-                    .filter(bug.asPredicate())
+            List<String> log = processes.printed(node);
+            IntStream.range(0, log.size())
+                    .filter(i -> bug.matcher(log.get(i)).find())
                     .limit(3)
-                    .forEach(line -> referee.report(
-                            Kind.NODE_FAILURE, "node " + node + " in " + dir.getFileName() + " logged: " + line));
+                    // The line before names the operation, and the lines after are the stack.
+                    .mapToObj(i -> String.join("\n", log.subList(Math.max(0, i - 1), Math.min(log.size(), i + 16))))
+                    .forEach(lines -> referee.report(
+                            Kind.NODE_FAILURE, "node " + node + " in " + dir.getFileName() + " logged: " + lines));
         }
     }
 
