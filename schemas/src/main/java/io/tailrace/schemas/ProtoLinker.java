@@ -270,7 +270,7 @@ final class ProtoLinker {
             }
             file = link(read(path, text, false));
             started.remove(path);
-            ProtoRules.check(file, false);
+            ProtoChecks.check(file, false);
         }
         linked.put(path, file);
         return file;

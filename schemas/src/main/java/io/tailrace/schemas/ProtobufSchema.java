@@ -40,7 +40,7 @@ final class ProtobufSchema implements ParsedSchema {
         ProtoLinker linker = new ProtoLinker(references, isStrict, budget);
         FileDescriptorProto written = linker.read("default", text, inSourceOrder);
         FileDescriptor file = linker.link(written);
-        ProtoRules.check(file, isStrict);
+        ProtoChecks.check(file, isStrict);
         return new ProtobufSchema(file, written, inSourceOrder);
     }
 

@@ -9,7 +9,7 @@ import io.tailrace.cluster.group.GroupFollowUp;
 import io.tailrace.cluster.group.GroupMachine;
 import io.tailrace.cluster.group.GroupRecordTypes;
 import io.tailrace.cluster.group.GroupRequest;
-import io.tailrace.cluster.group.GroupRules;
+import io.tailrace.cluster.group.GroupSettings;
 import io.tailrace.cluster.group.KafkaRequest;
 import io.tailrace.cluster.group.KafkaResponse;
 import io.tailrace.cluster.group.OffsetRequest;
@@ -17,8 +17,8 @@ import io.tailrace.cluster.group.OffsetRequest.Committed;
 import io.tailrace.cluster.group.OffsetRequest.Fetched;
 import io.tailrace.cluster.group.OffsetRequest.FetchedOffset;
 import io.tailrace.cluster.group.consumer.ConsumerKind;
-import io.tailrace.cluster.group.consumer.ConsumerRules;
-import io.tailrace.cluster.group.consumer.ConsumerRules.Bounded;
+import io.tailrace.cluster.group.consumer.ConsumerGroupSettings;
+import io.tailrace.cluster.group.consumer.ConsumerGroupSettings.Bounded;
 import io.tailrace.cluster.group.consumer.MigrationPolicy;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.testing.Apis.Caller;
@@ -78,13 +78,13 @@ final class GroupHandlers {
     private static final long AS_LONG_AS_OTHERS = -1;
 
     /** A short heartbeat interval, so that rebalances take milliseconds. */
-    private static final ConsumerRules RULES = new ConsumerRules(
-            ConsumerRules.DEFAULT.session(),
+    private static final ConsumerGroupSettings RULES = new ConsumerGroupSettings(
+            ConsumerGroupSettings.DEFAULT.session(),
             new Bounded(100, 100, 5_000),
             20,
-            ConsumerRules.DEFAULT.assignment(),
+            ConsumerGroupSettings.DEFAULT.assignment(),
             Integer.MAX_VALUE,
-            ConsumerRules.DEFAULT.regexRefreshMs(),
+            ConsumerGroupSettings.DEFAULT.regexRefreshMs(),
             MigrationPolicy.BIDIRECTIONAL);
 
     private final MemoryTopics topics;
@@ -102,7 +102,7 @@ final class GroupHandlers {
                 broker,
                 GroupRecordTypes.codec(),
                 journal -> new GroupMachine(
-                        GroupRules.DEFAULT.withInitialRebalanceDelayMs(0),
+                        GroupSettings.DEFAULT.withInitialRebalanceDelayMs(0),
                         journal,
                         List.of((table, classic) -> new ConsumerKind(RULES, table, classic, topics::image))));
         addMemberRequest(apis, ApiKeys.JOIN_GROUP, 7, 9, JoinGroupRequestData::groupId);

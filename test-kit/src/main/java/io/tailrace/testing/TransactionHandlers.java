@@ -12,7 +12,7 @@ import io.tailrace.cluster.transaction.TransactionMachine;
 import io.tailrace.cluster.transaction.TransactionRecords;
 import io.tailrace.cluster.transaction.TransactionRequest;
 import io.tailrace.cluster.transaction.TransactionRequest.Protocol.SharedEpoch;
-import io.tailrace.cluster.transaction.TransactionRules;
+import io.tailrace.cluster.transaction.TransactionSettings;
 import io.tailrace.cluster.transaction.TransactionStatus;
 import io.tailrace.log.AppendOrigin;
 import io.tailrace.log.producer.TransactionTerms;
@@ -45,8 +45,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 /** Handles the requests for producer ids and transactions, and writes the transaction markers. */
 final class TransactionHandlers {
 
-    private static final TransactionRules RULES =
-            new TransactionRules(TimeUnit.DAYS.toMillis(7), TimeUnit.HOURS.toMillis(1));
+    private static final TransactionSettings RULES =
+            new TransactionSettings(TimeUnit.DAYS.toMillis(7), TimeUnit.HOURS.toMillis(1));
     private static final long FIRST_PRODUCER_ID = 1;
 
     private final BrokerLock broker;

@@ -91,8 +91,8 @@ import io.tailrace.broker.request.NodeIdentity;
 import io.tailrace.broker.share.ShareStates;
 import io.tailrace.broker.transaction.LocalMarkers;
 import io.tailrace.broker.transaction.TransactionCoordinators;
-import io.tailrace.cluster.group.share.ShareRules;
-import io.tailrace.cluster.group.streams.StreamsRules;
+import io.tailrace.cluster.group.share.ShareGroupSettings;
+import io.tailrace.cluster.group.streams.StreamsGroupSettings;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.schemas.registry.SchemaLookup;
 import io.vertx.core.Vertx;
@@ -219,7 +219,7 @@ final class BrokerApis {
             NodeApis nodes,
             Authorizer authorizer) {
         SharePreparation preparation = new SharePreparation(vertx, states);
-        ShareRules rules = config.groups().share().rules();
+        ShareGroupSettings rules = config.groups().share().rules();
         return List.of(
                 new ShareGroupHeartbeatApi(groups, topics, preparation, view, authorizer),
                 new ShareGroupDescribeApi(groups, view, authorizer),
@@ -297,7 +297,7 @@ final class BrokerApis {
             MemberConnections connections,
             NodeMetadata metadata,
             Authorizer authorizer,
-            StreamsRules streams) {
+            StreamsGroupSettings streams) {
         MetadataView view = metadata.view();
         return List.of(
                 new OffsetCommitApi(groups, view, authorizer),

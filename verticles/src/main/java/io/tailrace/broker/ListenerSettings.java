@@ -4,9 +4,9 @@ package io.tailrace.broker;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ListenerAddress;
 import io.tailrace.broker.config.NetworkConfig;
-import io.tailrace.broker.net.ConnectionRules;
+import io.tailrace.broker.net.ConnectionLimits;
 import io.tailrace.broker.net.ListenerConfig;
-import io.tailrace.broker.net.RequestRules;
+import io.tailrace.broker.net.RequestLimits;
 import io.tailrace.protocol.FrameLimits;
 import java.util.Optional;
 
@@ -17,13 +17,13 @@ final class ListenerSettings {
 
     static ListenerConfig of(ListenerAddress address, BrokerConfig config) {
         NetworkConfig network = config.network();
-        RequestRules requests = new RequestRules(
+        RequestLimits requests = new RequestLimits(
                 FrameLimits.beforeAuthentication(),
                 new FrameLimits(
                         network.requestMaxBytes(),
                         FrameLimits.afterAuthentication().readCount()),
                 network.connectionMaxRequests(),
-                RequestRules.defaults().queuedResponseBytes());
+                RequestLimits.defaults().queuedResponseBytes());
         return new ListenerConfig(
                 address.name(),
                 bindHost(address),
@@ -41,10 +41,10 @@ final class ListenerSettings {
     }
 
     /** Returns the connection limits and timeouts. */
-    static ConnectionRules connections(BrokerConfig config) {
+    static ConnectionLimits connections(BrokerConfig config) {
         NetworkConfig network = config.network();
-        ConnectionRules usual = ConnectionRules.defaults();
-        return new ConnectionRules(
+        ConnectionLimits usual = ConnectionLimits.defaults();
+        return new ConnectionLimits(
                 maxConnections(network),
                 network.maxConnectionsPerIp(),
                 network.maxConnectionsPerIpOverrides(),
@@ -56,7 +56,7 @@ final class ListenerSettings {
     /** Returns the configured limit, or by default as many connections as fit into a quarter of the heap. */
     private static int maxConnections(NetworkConfig network) {
         return network.maxConnections() == Integer.MAX_VALUE
-                ? ConnectionRules.mostFor(Runtime.getRuntime().maxMemory())
+                ? ConnectionLimits.mostFor(Runtime.getRuntime().maxMemory())
                 : network.maxConnections();
     }
 }

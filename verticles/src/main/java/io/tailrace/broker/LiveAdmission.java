@@ -3,7 +3,7 @@ package io.tailrace.broker;
 
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.net.ConnectionAdmission;
-import io.tailrace.broker.net.ConnectionRules;
+import io.tailrace.broker.net.ConnectionLimits;
 import java.net.InetSocketAddress;
 import java.util.function.Supplier;
 
@@ -16,7 +16,7 @@ record LiveAdmission(Supplier<BrokerConfig> config, ConnectionAdmission rates) i
     }
 
     @Override
-    public ConnectionRules rules(ConnectionRules atStart) {
+    public ConnectionLimits rules(ConnectionLimits atStart) {
         return ListenerSettings.connections(config.get());
     }
 }

@@ -44,7 +44,7 @@ import io.tailrace.cluster.group.share.ShareKind;
 import io.tailrace.cluster.group.streams.StreamsKind;
 import io.tailrace.cluster.metadata.MetadataRecord;
 import io.tailrace.cluster.metadata.MetadataView;
-import io.tailrace.cluster.transaction.TransactionRules;
+import io.tailrace.cluster.transaction.TransactionSettings;
 import io.tailrace.log.LogDirectories;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
@@ -308,8 +308,8 @@ public final class NodeCore {
     }
 
     private TransactionCoordinatorVerticle transactions() {
-        TransactionRules rules =
-                new TransactionRules(config.transactions().transactionalIdExpirationMs(), TRANSACTION_EXPIRY_CHECK_MS);
+        TransactionSettings rules =
+                new TransactionSettings(config.transactions().transactionalIdExpirationMs(), TRANSACTION_EXPIRY_CHECK_MS);
         MetadataView view = metadata.view();
         int nodeId = config.node().id();
         TransactionCoordinatorVerticle.Dependencies transactionDeps = new TransactionCoordinatorVerticle.Dependencies(

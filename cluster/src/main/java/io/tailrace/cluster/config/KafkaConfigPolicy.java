@@ -179,7 +179,7 @@ public final class KafkaConfigPolicy implements ConfigPolicy {
             }
         }
         Outcome values = checkValues(GroupConfigs.SCHEMA, overrides, Errors.INVALID_CONFIG);
-        return values.isOk() ? GroupConfigRules.check(node, overrides) : values;
+        return values.isOk() ? GroupConfigChecks.check(node, overrides) : values;
     }
 
     private static Outcome checkClientMetrics(TreeMap<String, String> overrides) {

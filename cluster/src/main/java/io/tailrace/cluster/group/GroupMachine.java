@@ -54,7 +54,7 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
 
     private static final int CLASSIC_FACTOR = 2;
 
-    private final GroupRules rules;
+    private final GroupSettings rules;
     private final GroupTable groups;
     private final OffsetTable offsets;
     private final OffsetDecisions offsetDecisions;
@@ -78,7 +78,7 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
      *     this order that can handle it
      */
     public GroupMachine(
-            GroupRules rules,
+            GroupSettings rules,
             UndoJournal journal,
             List<BiFunction<GroupTable, Handover, ? extends GroupKind>> furtherKinds) {
         this.rules = rules;

@@ -20,7 +20,7 @@ import org.apache.kafka.common.protocol.Errors;
  * @param newOffsetGroup creates the group for a consumer that commits offsets without joining
  */
 record OffsetDecisions(
-        GroupRules rules, GroupTable groups, OffsetTable offsets, Function<String, Group> newOffsetGroup) {
+        GroupSettings rules, GroupTable groups, OffsetTable offsets, Function<String, Group> newOffsetGroup) {
 
     /**
      * A clean-up writes about this many tombstones and then waits until they are durable, so that they never fill the

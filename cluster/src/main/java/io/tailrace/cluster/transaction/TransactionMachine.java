@@ -75,7 +75,7 @@ public final class TransactionMachine
     /** A new coordinator leaves an open transaction at least this time. Kafka checks timeouts at this interval. */
     private static final long MIN_TIME_AFTER_LOAD_MS = 10_000;
 
-    private final TransactionRules rules;
+    private final TransactionSettings rules;
     private final JournaledMap<String, Transaction> transactions;
 
     // The fields below are not stored in the log, and are lost when the coordinator changes.
@@ -91,7 +91,7 @@ public final class TransactionMachine
     private final WaitingAdds waiting = new WaitingAdds();
     private @Nullable Long taker;
 
-    public TransactionMachine(TransactionRules rules, UndoJournal journal) {
+    public TransactionMachine(TransactionSettings rules, UndoJournal journal) {
         this.rules = rules;
         this.transactions = new JournaledMap<>(
                 journal,

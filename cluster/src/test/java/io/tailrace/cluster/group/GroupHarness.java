@@ -15,7 +15,7 @@ public class GroupHarness extends CoordinatorHarness<GroupRequest, GroupAnswer, 
 
     private final Function<UndoJournal, GroupMachine> machines;
 
-    public GroupHarness(GroupRules rules) {
+    public GroupHarness(GroupSettings rules) {
         this(journal -> new GroupMachine(rules, journal, List.of()));
     }
 
@@ -53,7 +53,7 @@ public class GroupHarness extends CoordinatorHarness<GroupRequest, GroupAnswer, 
     }
 
     public long retentionMs() {
-        return GroupRules.DEFAULT.offsetsRetentionMs();
+        return GroupSettings.DEFAULT.offsetsRetentionMs();
     }
 
     /** Lets time pass, with a heartbeat every five seconds. */
@@ -66,7 +66,7 @@ public class GroupHarness extends CoordinatorHarness<GroupRequest, GroupAnswer, 
 
     /** Asserts that this coordinator, and one that takes over halfway, keep the offsets for one retention period. */
     public void assertOffsetsAreRetainedFromNow(String groupId) {
-        long marginMs = 2 * GroupRules.DEFAULT.expiryCheckMs();
+        long marginMs = 2 * GroupSettings.DEFAULT.expiryCheckMs();
         advance(retentionMs() / 2);
         for (GroupHarness coordinator : List.of(successor(), this)) {
             coordinator.advance(retentionMs() / 2 - marginMs);

@@ -22,7 +22,7 @@ class GroupMemoryTest {
 
     private static final Uuid TOPIC_ID = new Uuid(1, 2);
 
-    private final GroupHarness harness = new GroupHarness(GroupRules.DEFAULT);
+    private final GroupHarness harness = new GroupHarness(GroupSettings.DEFAULT);
 
     @Test
     void theEstimateFollowsCommitsUndoReplayAndDeletion() {
@@ -57,7 +57,7 @@ class GroupMemoryTest {
         assertThat(harness.written()).isEmpty();
         assertThat(heapBytes(harness)).isGreaterThan(100_000);
 
-        harness.advance(2 * GroupRules.DEFAULT.expiryCheckMs());
+        harness.advance(2 * GroupSettings.DEFAULT.expiryCheckMs());
         assertThat(heapBytes(harness)).isZero();
     }
 
@@ -109,8 +109,8 @@ class GroupMemoryTest {
         harness.holdWrites(true);
 
         if (byExpiry) {
-            harness.stepClock(GroupRules.DEFAULT.offsetsRetentionMs());
-            harness.advance(GroupRules.DEFAULT.expiryCheckMs());
+            harness.stepClock(GroupSettings.DEFAULT.offsetsRetentionMs());
+            harness.advance(GroupSettings.DEFAULT.expiryCheckMs());
         } else {
             harness.send(new OffsetRequest.DropTopics(Map.of(TOPIC_ID, "t")));
         }

@@ -22,7 +22,7 @@ final class OffsetsTest {
     private static final Uuid TOPIC_ID = new Uuid(1, 2);
     private static final long WEEK_MS = 7L * 24 * 60 * 60 * 1000;
 
-    private final GroupHarness harness = new GroupHarness(GroupRules.DEFAULT);
+    private final GroupHarness harness = new GroupHarness(GroupSettings.DEFAULT);
 
     @Test
     void anOffsetComesBackAsCommittedAlsoFromTheNextCoordinator() {

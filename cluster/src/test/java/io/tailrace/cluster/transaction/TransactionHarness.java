@@ -23,7 +23,7 @@ final class TransactionHarness extends CoordinatorHarness<TransactionRequest, Tr
     static final int TIMEOUT_MS = 60_000;
     static final TopicPartition FIRST = new TopicPartition("t", 0);
     static final TopicPartition SECOND = new TopicPartition("t", 1);
-    static final TransactionRules RULES = new TransactionRules(7 * 86_400_000L, 3_600_000);
+    static final TransactionSettings RULES = new TransactionSettings(7 * 86_400_000L, 3_600_000);
     static final Protocol OWN_EPOCH = new Protocol.OwnEpoch();
 
     /** The connection of a client that never loses one. */

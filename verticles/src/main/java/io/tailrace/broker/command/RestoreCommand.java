@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.command;
 
-import io.tailrace.broker.backup.BackupRules;
+import io.tailrace.broker.backup.BackupConfig;
 import io.tailrace.broker.backup.format.Catalog;
 import io.tailrace.broker.backup.format.RestorePoint;
 import io.tailrace.broker.backup.restore.Findings;
@@ -94,7 +94,7 @@ final class RestoreCommand {
         ConfigOptions options = ConfigOptions.of(call);
         call.value("--from").ifPresent(place -> options.overrides().put("backup.to", place));
         BrokerConfig config = options.load(call.environment());
-        BackupRules rules = BackupKeys.of(config)
+        BackupConfig rules = BackupKeys.of(config)
                 .orElseThrow(
                         () -> new ConfigException(List.of("name the backup's place with --from, or set backup.to")));
         long atMs = time();

@@ -10,7 +10,7 @@ import io.tailrace.cluster.group.GroupAnswer;
 import io.tailrace.cluster.group.GroupFollowUp;
 import io.tailrace.cluster.group.GroupKind;
 import io.tailrace.cluster.group.GroupRequest;
-import io.tailrace.cluster.group.GroupRules;
+import io.tailrace.cluster.group.GroupSettings;
 import io.tailrace.cluster.group.GroupTable;
 import io.tailrace.cluster.group.KafkaRequest;
 import io.tailrace.cluster.group.KafkaRequest.Client;
@@ -58,14 +58,14 @@ public final class ClassicKind implements GroupKind {
      */
     record Released(String groupId) implements GroupFollowUp {}
 
-    private final GroupRules rules;
+    private final GroupSettings rules;
     private final GroupTable groups;
     private final Rebalances rebalances;
     private final Joins joins;
     private final Handover handover;
     private final MemberMemory memory = new MemberMemory();
 
-    public ClassicKind(GroupRules rules, GroupTable groups) {
+    public ClassicKind(GroupSettings rules, GroupTable groups) {
         this.rules = rules;
         this.groups = groups;
         this.rebalances = new Rebalances(rules);

@@ -6,7 +6,7 @@ import io.tailrace.cluster.group.AdminRequest;
 import io.tailrace.cluster.group.Group;
 import io.tailrace.cluster.group.GroupAnswer;
 import io.tailrace.cluster.group.GroupFollowUp;
-import io.tailrace.cluster.group.GroupRules;
+import io.tailrace.cluster.group.GroupSettings;
 import io.tailrace.cluster.group.GroupTable;
 import java.util.List;
 import java.util.Optional;
@@ -32,13 +32,13 @@ public final class Handover {
 
     private static final int REBALANCE_TIMEOUT_MS = 300_000;
 
-    private final GroupRules rules;
+    private final GroupSettings rules;
     private final GroupTable groups;
     private final ClassicKind kind;
     private final Rebalances rebalances;
     private final Joins joins;
 
-    Handover(GroupRules rules, GroupTable groups, ClassicKind kind, Rebalances rebalances, Joins joins) {
+    Handover(GroupSettings rules, GroupTable groups, ClassicKind kind, Rebalances rebalances, Joins joins) {
         this.rules = rules;
         this.groups = groups;
         this.kind = kind;

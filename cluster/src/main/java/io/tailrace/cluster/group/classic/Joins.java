@@ -4,7 +4,7 @@ package io.tailrace.cluster.group.classic;
 import io.tailrace.cluster.coordinator.Turn;
 import io.tailrace.cluster.group.GroupAnswer;
 import io.tailrace.cluster.group.GroupFollowUp;
-import io.tailrace.cluster.group.GroupRules;
+import io.tailrace.cluster.group.GroupSettings;
 import io.tailrace.cluster.group.KafkaRequest.Client;
 import io.tailrace.cluster.group.KafkaResponse;
 import java.util.Objects;
@@ -14,7 +14,7 @@ import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Handles JoinGroup: admits members, gives them ids, and starts a rebalance if one is needed. */
-record Joins(GroupRules rules, Rebalances rebalances) {
+record Joins(GroupSettings rules, Rebalances rebalances) {
 
     /** From this version of JoinGroup on, a new member gets its id first and joins with it (KIP-394). */
     static final short FIRST_WITH_KNOWN_IDS = 4;

@@ -4,7 +4,7 @@ package io.tailrace.cluster.group.classic;
 import io.tailrace.cluster.coordinator.Turn;
 import io.tailrace.cluster.group.GroupAnswer;
 import io.tailrace.cluster.group.GroupFollowUp;
-import io.tailrace.cluster.group.GroupRules;
+import io.tailrace.cluster.group.GroupSettings;
 import io.tailrace.cluster.group.KafkaResponse;
 import java.util.List;
 import org.apache.kafka.common.message.JoinGroupResponseData;
@@ -20,7 +20,7 @@ import org.apache.kafka.common.protocol.Errors;
  * joined, the phase starts again, so that a group of static members keeps them. The first rebalance of an empty group
  * waits for a fixed time, and longer if more members join, so that members that start together get one generation.
  */
-record Rebalances(GroupRules rules) {
+record Rebalances(GroupSettings rules) {
 
     /**
      * How long a new member may wait in its first rebalance. It sends no heartbeats while its JoinGroup waits, so the

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * members drive these steps: a member that leaves bumps the group epoch, and the next heartbeat computes the new
  * target.
  */
-record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts topics, Migration migration) {
+record ConsumerRebalance(ConsumerGroupSettings rules, GroupTable groups, TopicCounts topics, Migration migration) {
 
     /**
      * The rebalance timeout of a member whose log record has none, which another broker implementation may have

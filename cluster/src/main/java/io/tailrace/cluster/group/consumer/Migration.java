@@ -42,12 +42,12 @@ final class Migration {
     /** The built-in assignors of Kafka's consumer. Their assignments contain only partitions. */
     private static final Set<String> DEFAULT_ASSIGNORS = Set.of("range", "roundrobin", "sticky", "cooperative-sticky");
 
-    private final ConsumerRules rules;
+    private final ConsumerGroupSettings rules;
     private final TopicCounts topics;
     private final Handover classic;
     private final MemberChecks members;
 
-    Migration(ConsumerRules rules, TopicCounts topics, Handover classic, MemberChecks members) {
+    Migration(ConsumerGroupSettings rules, TopicCounts topics, Handover classic, MemberChecks members) {
         this.rules = rules;
         this.topics = topics;
         this.classic = classic;

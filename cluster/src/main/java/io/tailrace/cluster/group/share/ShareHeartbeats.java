@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>There is no revocation step, because a partition may have several readers.
  */
-record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, MemberChecks members) {
+record ShareHeartbeats(ShareGroupSettings rules, GroupTable groups, TopicCounts topics, MemberChecks members) {
 
     /**
      * The start offset for a partition that is added to an already subscribed topic: it is read from its first record.

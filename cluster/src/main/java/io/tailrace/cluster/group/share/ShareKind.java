@@ -64,11 +64,11 @@ public final class ShareKind extends ModernKind<ShareGroup> {
     private final ShareHeartbeats heartbeats;
 
     /** @param image the newest cluster image that this node knows */
-    public ShareKind(ShareRules rules, GroupTable groups, Supplier<ClusterImage> image) {
+    public ShareKind(ShareGroupSettings rules, GroupTable groups, Supplier<ClusterImage> image) {
         this(rules, groups, image, ReadRacks.NONE);
     }
 
-    public ShareKind(ShareRules rules, GroupTable groups, Supplier<ClusterImage> image, ReadRacks racks) {
+    public ShareKind(ShareGroupSettings rules, GroupTable groups, Supplier<ClusterImage> image, ReadRacks racks) {
         super(ShareGroup.class, groups, new MemberChecks("share", "partitions", rules.maxSize()));
         this.topics = new TopicCounts(image, racks);
         this.heartbeats = new ShareHeartbeats(rules, groups, topics, members);

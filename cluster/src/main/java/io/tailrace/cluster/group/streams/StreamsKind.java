@@ -58,7 +58,7 @@ public final class StreamsKind extends ModernKind<StreamsGroup> {
     private final StreamsHeartbeats heartbeats;
 
     /** @param image the newest cluster image that this node knows */
-    public StreamsKind(StreamsRules rules, GroupTable groups, Supplier<ClusterImage> image) {
+    public StreamsKind(StreamsGroupSettings rules, GroupTable groups, Supplier<ClusterImage> image) {
         super(StreamsGroup.class, groups, new MemberChecks("streams", "tasks", rules.maxSize()));
         TopicCounts topics = new TopicCounts(image);
         this.rebalance = new StreamsRebalance(rules, groups, topics);

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Records are applied as they are written, so each step sees the result of the previous one. Only heartbeats drive
  * these steps.
  */
-record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topics) {
+record StreamsRebalance(StreamsGroupSettings rules, GroupTable groups, TopicCounts topics) {
 
     /**
      * The first group epoch of a new group. It is 2 because members are given epoch 1 while they wait for the first

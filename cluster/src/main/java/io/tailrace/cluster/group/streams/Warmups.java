@@ -26,7 +26,7 @@ final class Warmups {
         }
     }
 
-    private final StreamsRules.Warmup rules;
+    private final StreamsGroupSettings.Warmup rules;
     private final Map<String, TaskOffsets> reported;
     private final Map<String, Candidate> members = new HashMap<>();
     private final Map<TaskId, Candidate> runners = new HashMap<>();
@@ -35,7 +35,7 @@ final class Warmups {
      * @param members the members with their current target assignments
      * @param reported the reported offsets by member id
      */
-    Warmups(List<Candidate> members, Map<String, TaskOffsets> reported, StreamsRules.Warmup rules) {
+    Warmups(List<Candidate> members, Map<String, TaskOffsets> reported, StreamsGroupSettings.Warmup rules) {
         this.rules = rules;
         this.reported = reported;
         for (Candidate member : members) {

@@ -16,7 +16,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.group.AdminRequest;
 import io.tailrace.cluster.group.GroupHarness;
-import io.tailrace.cluster.group.GroupRules;
+import io.tailrace.cluster.group.GroupSettings;
 import io.tailrace.cluster.group.KafkaRequest;
 import io.tailrace.cluster.group.MemberDisconnected;
 import java.util.List;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 
 final class ClassicKindTest {
 
-    private final GroupHarness harness = new GroupHarness(GroupRules.DEFAULT);
+    private final GroupHarness harness = new GroupHarness(GroupSettings.DEFAULT);
 
     @Test
     void waitsForMoreMembersBeforeTheFirstGeneration() {
@@ -281,7 +281,7 @@ final class ClassicKindTest {
 
     @Test
     void aFullGroupRejectsFurtherMembers() {
-        GroupHarness small = new GroupHarness(GroupRules.DEFAULT.withMaxSize(1));
+        GroupHarness small = new GroupHarness(GroupSettings.DEFAULT.withMaxSize(1));
         stableWithOne(small);
         assertThat(small.call(join("", "2"), JoinGroupResponseData.class).errorCode())
                 .isEqualTo(Errors.GROUP_MAX_SIZE_REACHED.code());

@@ -13,7 +13,7 @@ import io.tailrace.cluster.group.AdminRequest;
 import io.tailrace.cluster.group.Group;
 import io.tailrace.cluster.group.GroupHarness;
 import io.tailrace.cluster.group.GroupRequest;
-import io.tailrace.cluster.group.GroupRules;
+import io.tailrace.cluster.group.GroupSettings;
 import io.tailrace.cluster.group.OffsetRequest;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +35,7 @@ final class GroupReplayTest {
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
     void replayEqualsLiveState(long seed) {
         Random random = new Random(seed);
-        GroupHarness harness = new GroupHarness(GroupRules.DEFAULT.withInitialRebalanceDelayMs(100));
+        GroupHarness harness = new GroupHarness(GroupSettings.DEFAULT.withInitialRebalanceDelayMs(100));
         for (int step = 0; step < 400; step++) {
             harness.holdWrites(random.nextInt(3) == 0);
             for (int burst = random.nextInt(4); burst >= 0; burst--) {

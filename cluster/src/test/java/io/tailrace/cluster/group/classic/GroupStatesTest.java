@@ -12,7 +12,7 @@ import static io.tailrace.cluster.group.classic.Members.sync;
 
 import io.tailrace.cluster.group.AdminRequest;
 import io.tailrace.cluster.group.GroupHarness;
-import io.tailrace.cluster.group.GroupRules;
+import io.tailrace.cluster.group.GroupSettings;
 import io.tailrace.cluster.group.MemberDisconnected;
 import io.tailrace.cluster.group.OffsetRequest;
 import io.tailrace.cluster.group.StateTable;
@@ -32,7 +32,7 @@ final class GroupStatesTest {
 
     /** A group with one member in generation 1, unless there is none. */
     private static final class Solo implements StateTable.Scene {
-        GroupHarness harness = new GroupHarness(GroupRules.DEFAULT);
+        GroupHarness harness = new GroupHarness(GroupSettings.DEFAULT);
         String id = "";
 
         @Override

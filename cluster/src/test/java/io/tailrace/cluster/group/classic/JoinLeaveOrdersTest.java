@@ -9,7 +9,7 @@ import static io.tailrace.cluster.group.classic.Members.sync;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.group.GroupHarness;
-import io.tailrace.cluster.group.GroupRules;
+import io.tailrace.cluster.group.GroupSettings;
 import io.tailrace.cluster.group.KafkaResponse;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -74,7 +74,7 @@ final class JoinLeaveOrdersTest {
     }
 
     private static void run(List<Move> moves) {
-        GroupHarness harness = new GroupHarness(GroupRules.DEFAULT.withInitialRebalanceDelayMs(0));
+        GroupHarness harness = new GroupHarness(GroupSettings.DEFAULT.withInitialRebalanceDelayMs(0));
         Map<Integer, Client> clients = new HashMap<>();
         for (Move move : moves) {
             switch (move.deed()) {

@@ -263,7 +263,7 @@ class ConsumerGroupTest {
 
     @Test
     void limitsTheSizeOfAGroup() {
-        bench = new GroupBench(ConsumerRules.DEFAULT.withMaxSize(1));
+        bench = new GroupBench(ConsumerGroupSettings.DEFAULT.withMaxSize(1));
         bench.topic("t", 1);
         ProtocolMember a = member("a", "t");
         a.beat();

@@ -4,7 +4,7 @@ package io.tailrace.cluster.group.consumer;
 import io.tailrace.cluster.coordinator.Batch;
 import io.tailrace.cluster.group.GroupHarness;
 import io.tailrace.cluster.group.GroupMachine;
-import io.tailrace.cluster.group.GroupRules;
+import io.tailrace.cluster.group.GroupSettings;
 import io.tailrace.cluster.group.KafkaRequest;
 import io.tailrace.cluster.group.OffsetRequest;
 import io.tailrace.cluster.group.TestTopics;
@@ -28,16 +28,16 @@ final class GroupBench extends GroupHarness {
     private final TestTopics topics;
 
     GroupBench() {
-        this(ConsumerRules.DEFAULT);
+        this(ConsumerGroupSettings.DEFAULT);
     }
 
-    GroupBench(ConsumerRules rules) {
+    GroupBench(ConsumerGroupSettings rules) {
         this(rules, new TestTopics());
     }
 
-    private GroupBench(ConsumerRules rules, TestTopics topics) {
+    private GroupBench(ConsumerGroupSettings rules, TestTopics topics) {
         super(journal -> new GroupMachine(
-                GroupRules.DEFAULT,
+                GroupSettings.DEFAULT,
                 journal,
                 List.of((table, classic) -> new ConsumerKind(rules, table, classic, topics::image))));
         this.topics = topics;

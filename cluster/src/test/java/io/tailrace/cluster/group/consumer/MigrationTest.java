@@ -160,7 +160,7 @@ class MigrationTest {
     @Test
     void policyDecidesTheWay() {
         for (MigrationPolicy policy : MigrationPolicy.values()) {
-            bench = new GroupBench(ConsumerRules.DEFAULT.withMigration(policy));
+            bench = new GroupBench(ConsumerGroupSettings.DEFAULT.withMigration(policy));
             List<ClassicConsumer> classic = classicGroup(2);
             ProtocolMember m = member("m");
             Errors told = m.beatAndReconcile().error();
@@ -297,7 +297,7 @@ class MigrationTest {
 
     @Test
     void groupThatIsTooLargeIsNotConverted() {
-        bench = new GroupBench(ConsumerRules.DEFAULT.withMaxSize(2));
+        bench = new GroupBench(ConsumerGroupSettings.DEFAULT.withMaxSize(2));
         List<ClassicConsumer> classic = classicGroup(2);
         assertThat(member("m").beat().error()).isEqualTo(Errors.GROUP_MAX_SIZE_REACHED);
         settle(classic, List.of());

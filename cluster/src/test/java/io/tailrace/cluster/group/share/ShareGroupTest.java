@@ -8,7 +8,7 @@ import io.tailrace.cluster.access.AccessImage;
 import io.tailrace.cluster.group.AdminRequest;
 import io.tailrace.cluster.group.GroupHarness;
 import io.tailrace.cluster.group.GroupMachine;
-import io.tailrace.cluster.group.GroupRules;
+import io.tailrace.cluster.group.GroupSettings;
 import io.tailrace.cluster.group.KafkaRequest;
 import io.tailrace.cluster.group.KafkaResponse;
 import io.tailrace.cluster.group.consumer.PartitionId;
@@ -48,9 +48,9 @@ class ShareGroupTest {
     private ClusterImage image = ClusterImage.empty("cluster");
 
     private final GroupHarness harness = new GroupHarness(journal -> new GroupMachine(
-            GroupRules.DEFAULT,
+            GroupSettings.DEFAULT,
             journal,
-            List.of((table, classic) -> new ShareKind(ShareRules.DEFAULT, table, () -> image))));
+            List.of((table, classic) -> new ShareKind(ShareGroupSettings.DEFAULT, table, () -> image))));
 
     @AfterEach
     void replayEqualsLive() {

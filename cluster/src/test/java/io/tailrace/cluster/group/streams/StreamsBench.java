@@ -3,7 +3,7 @@ package io.tailrace.cluster.group.streams;
 
 import io.tailrace.cluster.group.GroupHarness;
 import io.tailrace.cluster.group.GroupMachine;
-import io.tailrace.cluster.group.GroupRules;
+import io.tailrace.cluster.group.GroupSettings;
 import io.tailrace.cluster.group.KafkaRequest;
 import io.tailrace.cluster.group.TestTopics;
 import io.tailrace.cluster.group.streams.Topology.Copartitioned;
@@ -36,13 +36,13 @@ final class StreamsBench extends GroupHarness {
 
     final TestTopics topics;
 
-    StreamsBench(StreamsRules rules) {
+    StreamsBench(StreamsGroupSettings rules) {
         this(rules, new TestTopics());
     }
 
-    private StreamsBench(StreamsRules rules, TestTopics topics) {
+    private StreamsBench(StreamsGroupSettings rules, TestTopics topics) {
         super(journal -> new GroupMachine(
-                GroupRules.DEFAULT,
+                GroupSettings.DEFAULT,
                 journal,
                 List.of((table, classic) -> new StreamsKind(rules, table, topics::image))));
         this.topics = topics;

@@ -3,7 +3,7 @@ package io.tailrace.cluster.group.streams;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.cluster.group.consumer.ConsumerRules.Bounded;
+import io.tailrace.cluster.group.consumer.ConsumerGroupSettings.Bounded;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -36,14 +36,14 @@ class StreamsConvergenceTest {
         World(long seed) {
             random = new Random(seed);
             standbys = random.nextInt(3);
-            bench = new StreamsBench(new StreamsRules(
+            bench = new StreamsBench(new StreamsGroupSettings(
                     new Bounded(45_000, 45_000, 60_000),
                     new Bounded(5_000, 5_000, 15_000),
                     new Bounded(random.nextInt(2) * 1_000, 0, 15_000),
                     100,
                     new Bounded(standbys, 0, 2),
                     random.nextInt(2) * 3_000,
-                    new StreamsRules.Warmup(random.nextInt(3), 10, 60_000)));
+                    new StreamsGroupSettings.Warmup(random.nextInt(3), 10, 60_000)));
             bench.topics.topic("text", partitions);
         }
 

@@ -71,7 +71,7 @@ final class BackupDriver {
 
     private final Host host;
     private final BackupRun.Dependencies dependencies;
-    private final BackupRules rules;
+    private final BackupConfig rules;
     private final Executor background;
     private final RandomGenerator random;
     private final Consumer<BackupState> publish;

@@ -37,7 +37,7 @@ final class BackupLoop implements BackupDriver.Host {
      */
     private static final int FAILURES_BEFORE_REPORT = 7;
 
-    private final BackupRules rules;
+    private final BackupConfig rules;
     private final BackupDependencies services;
     private final SecretChange secretChange;
     private final BackupNodes nodes;
@@ -74,7 +74,7 @@ final class BackupLoop implements BackupDriver.Host {
     private String logged = "";
 
     BackupLoop(
-            BackupRules rules,
+            BackupConfig rules,
             BackupDependencies services,
             FolderCache folders,
             BackupNodes nodes,

@@ -74,7 +74,7 @@ final class BackupRun {
      *     uploaded again
      */
     record Dependencies(
-            BackupRules rules,
+            BackupConfig rules,
             BackupNodes nodes,
             Function<Map<String, String>, LogConfig> settings,
             LongSupplier clock,

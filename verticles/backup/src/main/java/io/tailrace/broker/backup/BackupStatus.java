@@ -23,7 +23,7 @@ public final class BackupStatus {
     /** The newest restore point counts as overdue when it is older than two backup intervals plus this time. */
     private static final long GRACE_MS = 10_000;
 
-    private final BackupRules rules;
+    private final BackupConfig rules;
     private final MetadataView metadata;
     private final LongSupplier steadyClock;
 
@@ -34,11 +34,11 @@ public final class BackupStatus {
     /** When this node last heard of a new whole point, on the steady clock. */
     private volatile long progressMs;
 
-    BackupStatus(BackupRules rules, MetadataView metadata) {
+    BackupStatus(BackupConfig rules, MetadataView metadata) {
         this(rules, metadata, SteadyClock::nowMs);
     }
 
-    BackupStatus(BackupRules rules, MetadataView metadata, LongSupplier steadyClock) {
+    BackupStatus(BackupConfig rules, MetadataView metadata, LongSupplier steadyClock) {
         this.steadyClock = steadyClock;
         this.rules = rules;
         this.metadata = metadata;

@@ -56,7 +56,7 @@ public final class BackupVerticle extends VerticleBase {
 
     private record PendingRestore(String token, CompletableFuture<String> report, AtomicLong polledNs) {}
 
-    private final BackupRules rules;
+    private final BackupConfig rules;
     private final BackupDependencies services;
     private final Deadlines deadlines = new Deadlines();
     private final SecureRandom random = new SecureRandom();
@@ -76,7 +76,7 @@ public final class BackupVerticle extends VerticleBase {
     private @Nullable PendingRestore pending;
     private Runnable onStop = () -> {};
 
-    public BackupVerticle(BackupRules rules, BackupDependencies services) {
+    public BackupVerticle(BackupConfig rules, BackupDependencies services) {
         this.rules = rules;
         this.services = services;
         this.logs = new ShardLogs(services.bus(), services.lost());

@@ -22,7 +22,7 @@ import java.util.TreeMap;
 final class SecretChange {
     private static final int INTERVALS_PER_LISTING = 6;
 
-    private final BackupRules rules;
+    private final BackupConfig rules;
     private final FolderCache folders;
     private final BackupNodes nodes;
 
@@ -32,7 +32,7 @@ final class SecretChange {
     private long nextListingMs = Long.MIN_VALUE;
     private volatile List<String> notes = List.of();
 
-    SecretChange(BackupRules rules, FolderCache folders, BackupNodes nodes) {
+    SecretChange(BackupConfig rules, FolderCache folders, BackupNodes nodes) {
         this.rules = rules;
         this.folders = folders;
         this.nodes = nodes;

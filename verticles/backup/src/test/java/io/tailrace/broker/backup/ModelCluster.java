@@ -53,8 +53,8 @@ final class ModelCluster implements BackupDriver.Host {
         restart();
     }
 
-    static BackupRules rules(long retentionMs, long partitionWaitMs) {
-        return new BackupRules(
+    static BackupConfig rules(long retentionMs, long partitionWaitMs) {
+        return new BackupConfig(
                 new StoreAddress.InDirectory(Path.of("unused")),
                 Secrets.of(Optional.empty()),
                 INTERVAL_MS,

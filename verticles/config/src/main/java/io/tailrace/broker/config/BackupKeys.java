@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
-import io.tailrace.broker.backup.BackupRules;
+import io.tailrace.broker.backup.BackupConfig;
 import io.tailrace.broker.store.Secrets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,7 +70,7 @@ public final class BackupKeys {
     private BackupKeys() {}
 
     /** Empty if the node makes no backup. */
-    public static Optional<BackupRules> of(BrokerConfig config) {
+    public static Optional<BackupConfig> of(BrokerConfig config) {
         return from(StoreKeys.settingsOf(config), config.storage());
     }
 
@@ -82,7 +82,7 @@ public final class BackupKeys {
                 .orElse(config.metadata().dir());
     }
 
-    static Optional<BackupRules> from(Settings settings, StorageConfig storage) {
+    static Optional<BackupConfig> from(Settings settings, StorageConfig storage) {
         if (settings.get(STORE.to).isEmpty()) {
             return Optional.empty();
         }
@@ -102,7 +102,7 @@ public final class BackupKeys {
                 .filter(dir -> !Files.isDirectory(Path.of(dir)))
                 .ifPresent(dir -> settings.problem("backup.spool.dir = " + dir + ": there is no such directory"));
         return STORE.address(settings, storage)
-                .map(address -> new BackupRules(
+                .map(address -> new BackupConfig(
                         address,
                         secrets,
                         intervalMs,

@@ -2,7 +2,7 @@
 package io.tailrace.broker.config;
 
 import io.tailrace.cluster.config.GroupConfigs;
-import io.tailrace.cluster.group.consumer.ConsumerRules.Bounded;
+import io.tailrace.cluster.group.consumer.ConsumerGroupSettings.Bounded;
 import java.util.List;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 

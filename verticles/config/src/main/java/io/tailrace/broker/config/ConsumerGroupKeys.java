@@ -2,7 +2,7 @@
 package io.tailrace.broker.config;
 
 import io.tailrace.cluster.config.GroupConfigs;
-import io.tailrace.cluster.group.consumer.ConsumerRules;
+import io.tailrace.cluster.group.consumer.ConsumerGroupSettings;
 import io.tailrace.cluster.group.consumer.MigrationPolicy;
 import java.util.List;
 import java.util.stream.Stream;
@@ -53,8 +53,8 @@ final class ConsumerGroupKeys {
 
     private ConsumerGroupKeys() {}
 
-    static ConsumerRules from(Settings settings) {
-        return new ConsumerRules(
+    static ConsumerGroupSettings from(Settings settings) {
+        return new ConsumerGroupSettings(
                 SESSION.from(settings),
                 HEARTBEAT.from(settings),
                 settings.get(REBALANCE_HEARTBEAT),

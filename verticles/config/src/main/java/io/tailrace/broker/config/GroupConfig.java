@@ -4,9 +4,9 @@ package io.tailrace.broker.config;
 import static org.apache.kafka.common.config.TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG;
 
 import io.tailrace.cluster.controller.InternalTopic;
-import io.tailrace.cluster.group.GroupRules;
-import io.tailrace.cluster.group.consumer.ConsumerRules;
-import io.tailrace.cluster.group.streams.StreamsRules;
+import io.tailrace.cluster.group.GroupSettings;
+import io.tailrace.cluster.group.consumer.ConsumerGroupSettings;
+import io.tailrace.cluster.group.streams.StreamsGroupSettings;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.internals.Topic;
@@ -23,9 +23,9 @@ import org.apache.kafka.common.internals.Topic;
  * @param offsetsTopic the settings of {@code __consumer_offsets}; its partition count is fixed at creation
  */
 public record GroupConfig(
-        GroupRules rules,
-        ConsumerRules consumer,
-        StreamsRules streams,
+        GroupSettings rules,
+        ConsumerGroupSettings consumer,
+        StreamsGroupSettings streams,
         ShareConfig share,
         boolean assignsByRack,
         int disconnectGraceMs,
@@ -128,7 +128,7 @@ public record GroupConfig(
                     + ": must not be above group.max.session.timeout.ms = " + max);
         }
         return new GroupConfig(
-                new GroupRules(
+                new GroupSettings(
                         min,
                         max,
                         settings.get(MAX_SIZE),

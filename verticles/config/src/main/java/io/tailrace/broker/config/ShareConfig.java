@@ -3,7 +3,7 @@ package io.tailrace.broker.config;
 
 import io.tailrace.cluster.config.GroupConfigs;
 import io.tailrace.cluster.controller.InternalTopic;
-import io.tailrace.cluster.group.share.ShareRules;
+import io.tailrace.cluster.group.share.ShareGroupSettings;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef.Type;
@@ -17,7 +17,7 @@ import org.apache.kafka.common.internals.Topic;
  * @param stateTopic the settings of {@code __share_group_state}; its partition count is fixed at creation
  */
 public record ShareConfig(
-        ShareRules rules, int maxSessions, boolean createsDeadLetterTopics, InternalTopic stateTopic) {
+        ShareGroupSettings rules, int maxSessions, boolean createsDeadLetterTopics, InternalTopic stateTopic) {
 
     private static final BoundedKey SESSION =
             BoundedKey.of(GroupConfigs.SHARE_SESSION_TIMEOUT_MS_CONFIG, 1, 45_000, 60_000, "milliseconds");
@@ -98,7 +98,7 @@ public record ShareConfig(
 
     static ShareConfig from(Settings settings) {
         return new ShareConfig(
-                new ShareRules(
+                new ShareGroupSettings(
                         SESSION.from(settings),
                         HEARTBEAT.from(settings),
                         ASSIGNMENT.from(settings),

@@ -2,8 +2,8 @@
 package io.tailrace.broker.config;
 
 import io.tailrace.cluster.config.GroupConfigs;
-import io.tailrace.cluster.group.consumer.ConsumerRules.Bounded;
-import io.tailrace.cluster.group.streams.StreamsRules;
+import io.tailrace.cluster.group.consumer.ConsumerGroupSettings.Bounded;
+import io.tailrace.cluster.group.streams.StreamsGroupSettings;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -73,15 +73,15 @@ final class StreamsGroupKeys {
 
     private StreamsGroupKeys() {}
 
-    static StreamsRules from(Settings settings) {
-        return new StreamsRules(
+    static StreamsGroupSettings from(Settings settings) {
+        return new StreamsGroupSettings(
                 SESSION.from(settings),
                 HEARTBEAT.from(settings),
                 ASSIGNMENT.from(settings),
                 settings.get(MAX_SIZE),
                 new Bounded(settings.get(STANDBYS), 0, settings.get(MAX_STANDBYS)),
                 settings.get(INITIAL_DELAY),
-                new StreamsRules.Warmup(
+                new StreamsGroupSettings.Warmup(
                         settings.get(WARMUPS), settings.get(RECOVERY_LAG), settings.get(TASK_OFFSET_INTERVAL)));
     }
 }

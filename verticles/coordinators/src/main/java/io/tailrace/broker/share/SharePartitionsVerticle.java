@@ -6,7 +6,7 @@ import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.ShareCall;
-import io.tailrace.cluster.group.share.ShareRules;
+import io.tailrace.cluster.group.share.ShareGroupSettings;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
@@ -36,7 +36,7 @@ public final class SharePartitionsVerticle extends VerticleBase {
             MetadataView metadata,
             int nodeId,
             ShareStates states,
-            ShareRules rules,
+            ShareGroupSettings rules,
             DeadLetterDependencies deadLetters) {}
 
     private static final long UNLOAD_RETRY_MS = 1_000;

@@ -6,7 +6,7 @@ import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.config.GroupConfigs;
-import io.tailrace.cluster.group.share.ShareRules;
+import io.tailrace.cluster.group.share.ShareGroupSettings;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.share.ShareLimits;
 import io.vertx.core.Context;
@@ -27,7 +27,7 @@ record ShareServices(
         Bus bus,
         MetadataView metadata,
         ShareStates states,
-        ShareRules rules,
+        ShareGroupSettings rules,
         DeadLetterDependencies deadLetters,
         Runnable flush) {
 

@@ -7,7 +7,7 @@ import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
-import io.tailrace.cluster.transaction.TransactionRules;
+import io.tailrace.cluster.transaction.TransactionSettings;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
@@ -30,7 +30,7 @@ public final class TransactionCoordinatorVerticle extends VerticleBase {
             int nodeId,
             NodeApis nodes,
             GroupCoordinators groups,
-            TransactionRules rules) {}
+            TransactionSettings rules) {}
 
     private final List<TransactionShard> shards = new ArrayList<>();
 

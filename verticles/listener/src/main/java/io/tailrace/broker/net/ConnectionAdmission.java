@@ -17,7 +17,7 @@ public interface ConnectionAdmission {
     long waitMs(InetSocketAddress remote);
 
     /** Returns the current connection limits, which may change while the node runs. */
-    default ConnectionRules rules(ConnectionRules atStart) {
+    default ConnectionLimits rules(ConnectionLimits atStart) {
         return atStart;
     }
 

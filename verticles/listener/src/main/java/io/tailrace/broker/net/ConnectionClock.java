@@ -67,7 +67,7 @@ final class ConnectionClock {
     /** Enough checks to outlast a garbage collection in the client. */
     private static final int STALLED_CHECKS = 3;
 
-    private final ConnectionRules rules;
+    private final ConnectionLimits rules;
     private final long openedMs;
     private long activeMs;
     private long frameNumber;
@@ -78,7 +78,7 @@ final class ConnectionClock {
     private boolean active;
     private int stalledChecks;
 
-    ConnectionClock(ConnectionRules rules, long nowMs) {
+    ConnectionClock(ConnectionLimits rules, long nowMs) {
         this.rules = rules;
         this.openedMs = nowMs;
         this.activeMs = nowMs;

@@ -14,7 +14,7 @@ public final class ConnectionCounts {
      * Counts a connection from {@code ip} if the limits allow it. If this returns true, the caller must call
      * {@link #close} later.
      */
-    synchronized boolean tryOpen(String ip, ConnectionRules rules) {
+    synchronized boolean tryOpen(String ip, ConnectionLimits rules) {
         int fromIp = byIp.getOrDefault(ip, 0);
         if (total >= rules.maxConnections() || fromIp >= rules.maxFor(ip)) {
             return false;
@@ -31,7 +31,7 @@ public final class ConnectionCounts {
     }
 
     /** Counts a connection whose client is not known yet. If this returns true, the caller must call {@link #unreserve} later. */
-    synchronized boolean tryReserve(ConnectionRules rules) {
+    synchronized boolean tryReserve(ConnectionLimits rules) {
         if (total >= rules.maxConnections()) {
             return false;
         }

@@ -67,7 +67,7 @@ final class ConnectionServices {
             return refuse(remote, deps.descriptors().reason());
         }
         String ip = remote.getAddress().getHostAddress();
-        ConnectionRules rules = deps.admission().rules(config.connections());
+        ConnectionLimits rules = deps.admission().rules(config.connections());
         if (!deps.counts().tryOpen(ip, rules)) {
             return refuse(
                     remote,
@@ -89,7 +89,7 @@ final class ConnectionServices {
 
     /** Counts a connection until its PROXY header names the client. Call {@link #unreserve} later if this returns true. */
     boolean reserve(Channel connection, InetSocketAddress proxy) {
-        ConnectionRules rules = deps.admission().rules(config.connections());
+        ConnectionLimits rules = deps.admission().rules(config.connections());
         if (deps.descriptors().isTouchedBy(connection)) {
             refuse(proxy, deps.descriptors().reason());
         } else if (deps.counts().tryReserve(rules)) {

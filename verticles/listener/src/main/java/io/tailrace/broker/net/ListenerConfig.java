@@ -22,8 +22,8 @@ public record ListenerConfig(
         int loops,
         int backlog,
         long drainMs,
-        ConnectionRules connections,
-        RequestRules requests,
+        ConnectionLimits connections,
+        RequestLimits requests,
         Optional<ServerTls> tls) {
 
     private static final int DEFAULT_BACKLOG = 1024;
@@ -38,18 +38,18 @@ public record ListenerConfig(
                 Runtime.getRuntime().availableProcessors(),
                 DEFAULT_BACKLOG,
                 DEFAULT_DRAIN_MS,
-                ConnectionRules.defaults(),
-                RequestRules.defaults(),
+                ConnectionLimits.defaults(),
+                RequestLimits.defaults(),
                 Optional.empty());
     }
 
     /** Returns a copy with other connection limits. */
-    public ListenerConfig with(ConnectionRules other) {
+    public ListenerConfig with(ConnectionLimits other) {
         return new ListenerConfig(name, host, port, loops, backlog, drainMs, other, requests, tls);
     }
 
     /** Returns a copy with other request limits. */
-    public ListenerConfig with(RequestRules other) {
+    public ListenerConfig with(RequestLimits other) {
         return new ListenerConfig(name, host, port, loops, backlog, drainMs, connections, other, tls);
     }
 

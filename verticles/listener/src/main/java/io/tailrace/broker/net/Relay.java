@@ -121,7 +121,7 @@ final class Relay {
 
     /** Returns the reason if a timeout has expired. The target enforces the others, and the relay follows when it closes. */
     @Nullable
-    String expired(long nowMs, ConnectionRules rules) {
+    String expired(long nowMs, ConnectionLimits rules) {
         if (target == null) {
             return nowMs - startedMs > rules.authenticationMs() ? "node " + nodeId + " does not respond in time" : null;
         }

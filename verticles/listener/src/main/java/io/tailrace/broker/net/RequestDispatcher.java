@@ -31,7 +31,7 @@ final class RequestDispatcher {
 
     private final ApiRegistry apis;
     private final String listener;
-    private final RequestRules rules;
+    private final RequestLimits rules;
     private final Context context;
     private final HeapShare heap;
     private final int affordableReads;

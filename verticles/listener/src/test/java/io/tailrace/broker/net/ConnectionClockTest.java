@@ -13,7 +13,7 @@ final class ConnectionClockTest {
 
     private static final Observed QUIET = new Observed(true, false, 1, 0, false, 0);
 
-    private final ConnectionClock clock = new ConnectionClock(new ConnectionRules(1, 1, Map.of(), 1000, 300, 200), 0);
+    private final ConnectionClock clock = new ConnectionClock(new ConnectionLimits(1, 1, Map.of(), 1000, 300, 200), 0);
 
     @Test
     void isIdleAfterTheIdleTimeWithoutTraffic() {

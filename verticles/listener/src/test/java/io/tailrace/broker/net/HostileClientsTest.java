@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 /** Broken, slow, greedy and malicious clients lose their own connection, and do not affect other clients. */
 final class HostileClientsTest {
 
-    private static final ConnectionRules HASTY = new ConnectionRules(1000, 1000, Map.of(), 600_000, 100, 100);
+    private static final ConnectionLimits HASTY = new ConnectionLimits(1000, 1000, Map.of(), 600_000, 100, 100);
 
     private ListenerFixture broker = ListenerFixture.start(heartbeats());
 
@@ -147,7 +147,7 @@ final class HostileClientsTest {
     /** Though the frame takes longer than the broker waits for one that does not get on. */
     @Test
     void servesAClientWhoseLineIsSlow() throws IOException {
-        restart(config().with(new ConnectionRules(1000, 1000, Map.of(), 600_000, 2_000, 10_000)));
+        restart(config().with(new ConnectionLimits(1000, 1000, Map.of(), 600_000, 2_000, 10_000)));
         RawClient client = broker.connect();
         byte[] frame = RawClient.frame(ApiKeys.HEARTBEAT, 4, 1, heartbeat().setGroupId("g".repeat(60)));
         for (int i = 0; i < frame.length - 1; i++) {
@@ -160,7 +160,7 @@ final class HostileClientsTest {
 
     @Test
     void takesNoMoreConnectionsThanAllowed() throws IOException {
-        restart(config().with(new ConnectionRules(3, 1000, Map.of(), 600_000, 30_000, 10_000)));
+        restart(config().with(new ConnectionLimits(3, 1000, Map.of(), 600_000, 30_000, 10_000)));
         RawClient first = broker.connect();
         broker.connect();
         broker.connect();
@@ -176,7 +176,7 @@ final class HostileClientsTest {
 
     @Test
     void countsConnectionsByAddress() throws IOException {
-        restart(config().with(new ConnectionRules(100, 100, Map.of("127.0.0.1", 1), 600_000, 30_000, 10_000)));
+        restart(config().with(new ConnectionLimits(100, 100, Map.of("127.0.0.1", 1), 600_000, 30_000, 10_000)));
         RawClient first = broker.connect();
         assertThat(ask(first)).isTrue();
 
@@ -205,7 +205,7 @@ final class HostileClientsTest {
 
     @Test
     void closesIdleConnections() throws IOException {
-        restart(config().with(new ConnectionRules(100, 100, Map.of(), 100, 30_000, 10_000)));
+        restart(config().with(new ConnectionLimits(100, 100, Map.of(), 100, 30_000, 10_000)));
         assertThat(connectInTime(HostileClientsTest::ask).isHungUpOn()).isTrue();
     }
 
@@ -213,7 +213,7 @@ final class HostileClientsTest {
     void strangersGetSmallFramesFewApisAndLittleTime() throws IOException {
         ListenerDependencies plain = ListenerDependencies.plain(RequestBudget.ofThisMachine());
         ListenerDependencies strangers = plain.with((remote, session) -> new Nobody());
-        restart(config().with(new ConnectionRules(1000, 1000, Map.of(), 600_000, 600_000, 600_000)), strangers);
+        restart(config().with(new ConnectionLimits(1000, 1000, Map.of(), 600_000, 600_000, 600_000)), strangers);
         RawClient large = broker.connect();
         large.send(ByteBuffer.allocate(4).putInt(512 * 1024 + 1).array());
         assertThat(large.isHungUpOn()).isTrue();
@@ -302,7 +302,7 @@ final class HostileClientsTest {
     private static ListenerConfig config() {
         ListenerConfig config = ListenerFixture.config();
         return config.with(
-                new RequestRules(FrameLimits.beforeAuthentication(), FrameLimits.afterAuthentication(), 64, 1 << 20));
+                new RequestLimits(FrameLimits.beforeAuthentication(), FrameLimits.afterAuthentication(), 64, 1 << 20));
     }
 
     private void restart(ListenerConfig config) {

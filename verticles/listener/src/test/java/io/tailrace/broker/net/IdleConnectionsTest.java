@@ -21,7 +21,7 @@ final class IdleConnectionsTest {
 
     @Test
     void aNodeOfTheUsualHeapTakesTenThousand() {
-        assertThat(ConnectionRules.mostFor(160L << 20)).isGreaterThan(10_000);
+        assertThat(ConnectionLimits.mostFor(160L << 20)).isGreaterThan(10_000);
     }
 
     @Test
@@ -33,7 +33,7 @@ final class IdleConnectionsTest {
             long before = usedHeap();
             connect(broker, clients, COUNT);
             long each = (usedHeap() - before) / COUNT;
-            assertThat(each).isLessThan(ConnectionRules.HEAP_BYTES + CLIENT_BYTES);
+            assertThat(each).isLessThan(ConnectionLimits.HEAP_BYTES + CLIENT_BYTES);
         } finally {
             for (SocketChannel client : clients) {
                 client.close();

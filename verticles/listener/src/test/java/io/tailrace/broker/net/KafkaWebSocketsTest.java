@@ -26,7 +26,7 @@ final class KafkaWebSocketsTest {
     private KafkaWebSockets.Loop loop;
     private int port;
 
-    private void serve(ConnectionRules rules) {
+    private void serve(ConnectionLimits rules) {
         KafkaWebSockets sockets = new KafkaWebSockets(
                 ListenerFixture.config().with(rules),
                 ApiRegistry.of(List.of(), () -> ListenerFixture.FEATURES, () -> new NodeIdentity("c", 1)),
@@ -56,7 +56,7 @@ final class KafkaWebSocketsTest {
 
     @Test
     void answersEachRequestOfAStreamThatIsCutAnywhere() throws Exception {
-        serve(ConnectionRules.defaults());
+        serve(ConnectionLimits.defaults());
         WebSocketWire wire = open();
         for (int i = 0; i < 20; i++) {
             byte[] frame = frame(i);
@@ -71,7 +71,7 @@ final class KafkaWebSocketsTest {
 
     @Test
     void endsAtOnceWhenAClientSaysGoodbye() throws Exception {
-        serve(ConnectionRules.defaults());
+        serve(ConnectionLimits.defaults());
         WebSocketWire wire = open();
         wire.send(frame(1));
         wire.receive();
@@ -83,7 +83,7 @@ final class KafkaWebSocketsTest {
 
     @Test
     void closesQuietConnectionsProperlyWhenItStops() throws Exception {
-        serve(ConnectionRules.defaults());
+        serve(ConnectionLimits.defaults());
         WebSocketWire wire = open();
         wire.send(frame(1));
         wire.receive();
@@ -93,7 +93,7 @@ final class KafkaWebSocketsTest {
 
     @Test
     void takesNoMoreThanItMay() throws Exception {
-        serve(new ConnectionRules(1, 1, java.util.Map.of(), 60_000, 30_000, 10_000));
+        serve(new ConnectionLimits(1, 1, java.util.Map.of(), 60_000, 30_000, 10_000));
         WebSocketWire first = open();
         first.send(frame(1));
         first.receive();

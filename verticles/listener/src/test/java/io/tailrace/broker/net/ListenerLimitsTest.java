@@ -11,7 +11,7 @@ final class ListenerLimitsTest {
 
     @Test
     void countsConnectionsInAllAndByAddress() {
-        ConnectionRules rules = new ConnectionRules(3, 2, Map.of("10.0.0.9", 0), 1, 1, 1);
+        ConnectionLimits rules = new ConnectionLimits(3, 2, Map.of("10.0.0.9", 0), 1, 1, 1);
         ConnectionCounts counts = new ConnectionCounts();
 
         assertThat(counts.tryOpen("10.0.0.1", rules)).isTrue();

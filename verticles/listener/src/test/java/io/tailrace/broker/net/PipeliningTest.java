@@ -38,9 +38,9 @@ final class PipeliningTest {
 
     private final BlockingQueue<Asked> asked = new LinkedBlockingQueue<>();
     private final ListenerConfig config = ListenerFixture.config()
-            .with(new RequestRules(
-                    RequestRules.defaults().beforeAuthentication(),
-                    RequestRules.defaults().afterAuthentication(),
+            .with(new RequestLimits(
+                    RequestLimits.defaults().beforeAuthentication(),
+                    RequestLimits.defaults().afterAuthentication(),
                     16,
                     1 << 20));
     private final ListenerFixture broker = ListenerFixture.start(

@@ -98,7 +98,7 @@ final class RelayTest {
                 () -> new NodeIdentity("cluster", nodeId));
         SharedAddress address = new SharedAddress("PLAINTEXT", "localhost", port, port + 1, 1);
         ListenerConfig config =
-                ListenerFixture.config().with(new ConnectionRules(100, 100, Map.of(), 600_000, 30_000, 5_000));
+                ListenerFixture.config().with(new ConnectionLimits(100, 100, Map.of(), 600_000, 30_000, 5_000));
         KafkaListener listener = new KafkaListener(
                 vertx,
                 config,

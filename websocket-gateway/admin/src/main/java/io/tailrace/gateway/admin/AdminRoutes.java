@@ -61,7 +61,7 @@ public final class AdminRoutes {
         TopicConsumers consumers = new TopicConsumers(apis, topics, groups, offsets, lag);
         PartitionMoves moves = new PartitionMoves(apis);
         NodeRemoval removal = new NodeRemoval(deps.nodeId(), apis, deps.metadata());
-        AccessRules rules = new AccessRules(apis);
+        AclRoutes rules = new AclRoutes(apis);
         ScramUsers users = new ScramUsers(apis, deps.workers());
         ClientQuotas quotas = new ClientQuotas(apis);
         ConnectionPages connections = new ConnectionPages(deps.users());

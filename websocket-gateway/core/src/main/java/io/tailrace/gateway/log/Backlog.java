@@ -92,13 +92,13 @@ final class Backlog {
      */
     record Group(Reader first, Set<Reader> readers, boolean latestPerKey) {}
 
-    private record Wish(
+    private record PendingRead(
             Reader reader, boolean latestPerKey, BooleanSupplier wanted, Promise<ReadOutcome<Buffer>> outcome) {}
 
     /** The queue of subscribers that wait for a read of one partition, in order of arrival. */
     private static final class Line {
         private final PartitionKey partition;
-        private Deque<Wish> waiting = new ArrayDeque<>();
+        private Deque<PendingRead> waiting = new ArrayDeque<>();
         private int running;
         private boolean ready;
 
@@ -117,7 +117,7 @@ final class Backlog {
             PartitionKey partition, Reader reader, boolean latestPerKey, BooleanSupplier wanted) {
         Promise<ReadOutcome<Buffer>> outcome = Promise.promise();
         Line line = lines.computeIfAbsent(partition, Line::new);
-        line.waiting.add(new Wish(reader, latestPerKey, wanted, outcome));
+        line.waiting.add(new PendingRead(reader, latestPerKey, wanted, outcome));
         standBy(line);
         return outcome.future();
     }
@@ -159,13 +159,13 @@ final class Backlog {
     }
 
     private void start(Line line) {
-        List<Wish> along = take(line);
+        List<PendingRead> along = take(line);
         if (along.isEmpty()) {
             return;
         }
-        Wish first = along.get(0);
+        PendingRead first = along.get(0);
         Set<Reader> readers = new LinkedHashSet<>();
-        along.forEach(wish -> readers.add(wish.reader));
+        along.forEach(pending -> readers.add(pending.reader));
         line.running++;
         running++;
         reading.read(line.partition, new Group(first.reader, readers, first.latestPerKey))
@@ -183,23 +183,23 @@ final class Backlog {
      * Removes the first subscriber from the queue, together with all that can share its read. Subscribers that no
      * longer want their read are completed without records.
      */
-    private static List<Wish> take(Line line) {
-        List<Wish> along = new ArrayList<>();
-        List<Wish> unwanted = new ArrayList<>(0);
-        Deque<Wish> left = new ArrayDeque<>();
-        for (Wish wish : line.waiting) {
-            if (!along.isEmpty() && !fits(along.get(0), wish)) {
-                left.add(wish);
+    private static List<PendingRead> take(Line line) {
+        List<PendingRead> along = new ArrayList<>();
+        List<PendingRead> unwanted = new ArrayList<>(0);
+        Deque<PendingRead> left = new ArrayDeque<>();
+        for (PendingRead pending : line.waiting) {
+            if (!along.isEmpty() && !fits(along.get(0), pending)) {
+                left.add(pending);
             } else {
-                (wish.wanted.getAsBoolean() ? along : unwanted).add(wish);
+                (pending.wanted.getAsBoolean() ? along : unwanted).add(pending);
             }
         }
         line.waiting = left;
-        unwanted.forEach(wish -> wish.outcome.complete(new ReadOutcome.Skipped<>()));
+        unwanted.forEach(pending -> pending.outcome.complete(new ReadOutcome.Skipped<>()));
         return along;
     }
 
-    private static boolean fits(Wish first, Wish other) {
+    private static boolean fits(PendingRead first, PendingRead other) {
         Position at = first.reader.from();
         Position from = other.reader.from();
         return !other.latestPerKey
@@ -221,13 +221,13 @@ final class Backlog {
      * Hands the results of a read to its subscribers. It yields to other tasks of the event loop now and then, because
      * each result causes a socket write.
      */
-    private void handOut(Iterator<Wish> along, Map<Reader, ReadOutcome<Buffer>> outcomes, Line line) {
+    private void handOut(Iterator<PendingRead> along, Map<Reader, ReadOutcome<Buffer>> outcomes, Line line) {
         for (int room = DELIVERIES_PER_TASK * EMPTY_ONES; room > 0 && along.hasNext(); ) {
-            Wish wish = along.next();
-            ReadOutcome<Buffer> outcome = outcomes.get(wish.reader);
+            PendingRead pending = along.next();
+            ReadOutcome<Buffer> outcome = outcomes.get(pending.reader);
             room -= hasRecords(outcome) ? EMPTY_ONES : 1;
             if (outcome != null) {
-                wish.outcome.complete(outcome);
+                pending.outcome.complete(outcome);
             }
         }
         if (along.hasNext()) {

@@ -93,7 +93,7 @@ final class ShareLine {
         FetchTopic asked = new FetchTopic().setTopicId(topic);
         partitions.forEach(partition -> asked.partitions().add(new FetchPartition().setPartitionIndex(partition)));
         ShareFetchRequestData request = new ShareFetchRequestData()
-                .setGroupId(member.wish().group())
+                .setGroupId(member.params().group())
                 .setMemberId(member.memberId())
                 .setShareSessionEpoch(0)
                 .setMaxWaitMs(grant.equals(NOTHING) ? 0 : WAIT_MS)
@@ -106,10 +106,10 @@ final class ShareLine {
         isFetching = true;
         epoch = 1;
         member.apis()
-                .askNode(node, member.wish().visitor(), VERSION, request)
+                .askNode(node, member.params().visitor(), VERSION, request)
                 .map(ShareFetchResponseData.class::cast)
                 .compose(answer -> RegistryLag.retrying(() -> member.vertx()
-                        .executeBlocking(() -> unpack(answer, member.wish().schemas()))))
+                        .executeBlocking(() -> unpack(answer, member.params().schemas()))))
                 .onComplete(done -> {
                     isFetching = false;
                     Unpacked got = done.succeeded() ? done.result() : Unpacked.FAILED;
@@ -237,7 +237,7 @@ final class ShareLine {
             }
         }
         ShareAcknowledgeRequestData request = new ShareAcknowledgeRequestData()
-                .setGroupId(member.wish().group())
+                .setGroupId(member.params().group())
                 .setMemberId(member.memberId())
                 .setShareSessionEpoch(withEpoch)
                 .setIsRenewAck(all.stream().anyMatch(each -> each.as() == ShareAnswer.RENEW));
@@ -245,7 +245,7 @@ final class ShareLine {
             request.topics().add(about);
         }
         return member.apis()
-                .askNode(node, member.wish().visitor(), VERSION, request)
+                .askNode(node, member.params().visitor(), VERSION, request)
                 .map(ShareAcknowledgeResponseData.class::cast);
     }
 

@@ -63,7 +63,7 @@ public final class ShareSubscription {
      *
      * @param topic supplies the current topic; empty if it was deleted
      */
-    public record Wish(
+    public record Params(
             Visitor visitor,
             String group,
             String topicName,
@@ -71,14 +71,14 @@ public final class ShareSubscription {
             @Nullable TopicSchemas schemas) {
 
         /** Creates the parameters of a subscription whose records are not decoded with schemas. */
-        public Wish(Visitor visitor, String group, String topicName, Supplier<Optional<TopicImage>> topic) {
+        public Params(Visitor visitor, String group, String topicName, Supplier<Optional<TopicImage>> topic) {
             this(visitor, group, topicName, topic, null);
         }
     }
 
     private final Vertx vertx;
     private final KafkaApis apis;
-    private final Wish wish;
+    private final Params params;
     private final Credit credit;
     private final Outlet outlet;
     private final String memberId = UUID.randomUUID().toString();
@@ -89,16 +89,16 @@ public final class ShareSubscription {
     private boolean closed;
     private long timer = -1;
 
-    public ShareSubscription(Vertx vertx, KafkaApis apis, Wish wish, Credit credit, Outlet outlet) {
+    public ShareSubscription(Vertx vertx, KafkaApis apis, Params params, Credit credit, Outlet outlet) {
         this.vertx = vertx;
         this.apis = apis;
-        this.wish = wish;
+        this.params = params;
         this.credit = credit;
         this.outlet = outlet;
     }
 
-    public Wish wish() {
-        return wish;
+    public Params params() {
+        return params;
     }
 
     String memberId() {
@@ -134,8 +134,8 @@ public final class ShareSubscription {
      * Looks up the group's coordinator. In a new cluster, this request also makes the broker create the offsets topic.
      */
     private void findCoordinator() {
-        FindCoordinatorRequestData request = new FindCoordinatorRequestData().setCoordinatorKeys(List.of(wish.group()));
-        apis.ask(wish.visitor(), FIND_VERSION, request).onComplete(found -> {
+        FindCoordinatorRequestData request = new FindCoordinatorRequestData().setCoordinatorKeys(List.of(params.group()));
+        apis.ask(params.visitor(), FIND_VERSION, request).onComplete(found -> {
             if (!closed) {
                 beat();
             }
@@ -177,11 +177,11 @@ public final class ShareSubscription {
 
     private Future<ShareGroupHeartbeatResponseData> heartbeat(int withEpoch) {
         ShareGroupHeartbeatRequestData request = new ShareGroupHeartbeatRequestData()
-                .setGroupId(wish.group())
+                .setGroupId(params.group())
                 .setMemberId(memberId)
                 .setMemberEpoch(withEpoch)
-                .setSubscribedTopicNames(withEpoch == 0 ? List.of(wish.topicName()) : null);
-        return apis.ask(wish.visitor(), HEARTBEAT_VERSION, request, ShareGroupHeartbeatResponseData.class);
+                .setSubscribedTopicNames(withEpoch == 0 ? List.of(params.topicName()) : null);
+        return apis.ask(params.visitor(), HEARTBEAT_VERSION, request, ShareGroupHeartbeatResponseData.class);
     }
 
     private void beatIn(long ms) {
@@ -225,7 +225,7 @@ public final class ShareSubscription {
             outlet.opened();
         }
         if (answer.assignment() != null) {
-            Uuid id = wish.topic().get().map(TopicImage::id).orElse(Uuid.ZERO_UUID);
+            Uuid id = params.topic().get().map(TopicImage::id).orElse(Uuid.ZERO_UUID);
             Set<Integer> next = new TreeSet<>();
             answer.assignment().topicPartitions().stream()
                     .filter(topic -> topic.topicId().equals(id))
@@ -248,9 +248,9 @@ public final class ShareSubscription {
      * reports that it no longer leads.
      */
     void spread() {
-        Optional<TopicImage> topic = wish.topic().get();
+        Optional<TopicImage> topic = params.topic().get();
         if (topic.isEmpty()) {
-            refuse(Errors.UNKNOWN_TOPIC_OR_PARTITION, "there is no topic " + wish.topicName());
+            refuse(Errors.UNKNOWN_TOPIC_OR_PARTITION, "there is no topic " + params.topicName());
             return;
         }
         Map<Integer, Set<Integer>> byLeader = new HashMap<>();

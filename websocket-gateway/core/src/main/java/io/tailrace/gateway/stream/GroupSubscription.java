@@ -48,22 +48,22 @@ public final class GroupSubscription implements GatewayMember.Listener {
      *
      * @param from where to begin in partitions for which the group has no committed offset
      */
-    public record Wish(Visitor visitor, String group, TopicImage topic, From from) {}
+    public record Params(Visitor visitor, String group, TopicImage topic, From from) {}
 
-    public GroupSubscription(EventLoopServices loop, Wish wish, SubscriptionHost host, GroupOutlet outlet) {
-        this.topic = wish.topic();
-        this.group = wish.group();
-        this.from = wish.from();
+    public GroupSubscription(EventLoopServices loop, Params params, SubscriptionHost host, GroupOutlet outlet) {
+        this.topic = params.topic();
+        this.group = params.group();
+        this.from = params.from();
         this.host = host;
         this.outlet = outlet;
         GroupCoordinator.Membership membership = new GroupCoordinator.Membership(
-                wish.group(),
+                params.group(),
                 UUID.randomUUID().toString(),
                 topic.name(),
                 topic.id(),
                 GatewayMember.REBALANCE_TIMEOUT_MS);
         this.member =
-                new GatewayMember(loop.vertx(), new GroupCoordinator(loop.apis(), wish.visitor(), membership), this);
+                new GatewayMember(loop.vertx(), new GroupCoordinator(loop.apis(), params.visitor(), membership), this);
     }
 
     public String group() {

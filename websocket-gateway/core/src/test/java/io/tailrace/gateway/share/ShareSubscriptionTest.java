@@ -67,7 +67,7 @@ class ShareSubscriptionTest {
             subscription = new ShareSubscription(
                     vertx,
                     cluster,
-                    new ShareSubscription.Wish(visitor, "mailers", "mails", () -> Optional.of(TOPIC)),
+                    new ShareSubscription.Params(visitor, "mailers", "mails", () -> Optional.of(TOPIC)),
                     new Credit(credit, 1_000_000),
                     this);
             on(() -> {

@@ -176,17 +176,17 @@ final class RecordsResource {
                     "last and limit go with partition, filter and preview; limit also with from and timestamp");
         }
         ClientFrames.filter(parameters.get("filter")); // Only validates the filter; throws if it is invalid.
-        JsonObject wish = new JsonObject()
+        JsonObject search = new JsonObject()
                 .put("decode", decodes(parameters))
                 .put("order", fromStart ? "oldest" : "newest")
                 .put("limit", number("limit", parameters.get(parameters.contains("last") ? "last" : "limit")));
         if (parameters.contains("filter")) {
-            wish.put("filter", new JsonObject(parameters.get("filter")));
+            search.put("filter", new JsonObject(parameters.get("filter")));
         }
         if (parameters.contains("preview")) {
-            wish.put("preview", number("preview", parameters.get("preview")));
+            search.put("preview", number("preview", parameters.get("preview")));
         }
-        new SearchResource(shared).list(ctx, topic, partitions, SearchRequest.parse(wish.encode()), start.start());
+        new SearchResource(shared).list(ctx, topic, partitions, SearchRequest.parse(search.encode()), start.start());
     }
 
     /**

@@ -50,7 +50,7 @@ final class ShareMembers {
 
     Stream<Connection.Subscription> describe() {
         return members.values().stream()
-                .map(it -> new Connection.Subscription(it.wish().topicName(), "share", Filter.ALL));
+                .map(it -> new Connection.Subscription(it.params().topicName(), "share", Filter.ALL));
     }
 
     boolean has(long id) {
@@ -69,7 +69,7 @@ final class ShareMembers {
             refuse(frame.id(), refusal.get());
             return;
         }
-        ShareSubscription.Wish wish = new ShareSubscription.Wish(
+        ShareSubscription.Params params = new ShareSubscription.Params(
                 visitor,
                 frame.group(),
                 frame.topic(),
@@ -78,7 +78,7 @@ final class ShareMembers {
         ShareSubscription member = new ShareSubscription(
                 shared.loop().vertx(),
                 shared.loop().apis(),
-                wish,
+                params,
                 new Credit(frame.records(), frame.bytes()),
                 new Outlet(frame.id()));
         members.put(frame.id(), member);
@@ -93,7 +93,7 @@ final class ShareMembers {
     /** After a token change, ends the memberships that the new token does not name. */
     void recheck(Visitor visitor) {
         Map.copyOf(members).forEach((id, member) -> TokenPolicy.refusalToJoin(
-                        visitor, member.wish().group(), member.wish().topicName())
+                        visitor, member.params().group(), member.params().topicName())
                 .ifPresent(text -> {
                     leave(id);
                     refuse(id, text);

@@ -144,9 +144,9 @@ final class SocketSubscriptions {
                 shared.loop(), topic, view, frame.pace(), new Credit(frame.records(), frame.bytes()), outlet);
         hosts.put(id, host);
         if (frame.group().isPresent()) {
-            GroupSubscription.Wish wish =
-                    new GroupSubscription.Wish(visitor, frame.group().get(), topic, frame.from());
-            GroupSubscription group = new GroupSubscription(shared.loop(), wish, host, outlet);
+            GroupSubscription.Params params =
+                    new GroupSubscription.Params(visitor, frame.group().get(), topic, frame.from());
+            GroupSubscription group = new GroupSubscription(shared.loop(), params, host, outlet);
             groups.put(id, group);
             group.start();
             return;

@@ -43,13 +43,13 @@ public record CreateAclsApi(ControllerClient controller, Authorizer authorizer, 
     @Override
     public Future<CreateAclsResponseData> handle(RequestContext context, CreateAclsRequestData request) {
         List<Acl> asked = request.creations().stream().map(CreateAclsApi::acl).toList();
-        Errors refusal = AclRules.refusal(hasRules, authorizer, context, AclOperation.ALTER);
+        Errors refusal = AclChecks.refusal(hasRules, authorizer, context, AclOperation.ALTER);
         if (refusal != Errors.NONE) {
-            Outcome all = Outcome.refused(refusal, AclRules.message(refusal));
+            Outcome all = Outcome.refused(refusal, AclChecks.message(refusal));
             return Future.succeededFuture(
                     response(asked.stream().map(acl -> all).toList()));
         }
-        List<Outcome> checks = asked.stream().map(AclRules::check).toList();
+        List<Outcome> checks = asked.stream().map(AclChecks::check).toList();
         List<Acl> sound = IntStream.range(0, asked.size())
                 .filter(i -> checks.get(i).isOk())
                 .mapToObj(asked::get)
@@ -62,7 +62,7 @@ public record CreateAclsApi(ControllerClient controller, Authorizer authorizer, 
                         .toList()));
     }
 
-    /** Converts without validating; {@link AclRules#check} does that. */
+    /** Converts without validating; {@link AclChecks#check} does that. */
     private static Acl acl(AclCreation asked) {
         return new Acl(
                 ResourceType.fromCode(asked.resourceType()),

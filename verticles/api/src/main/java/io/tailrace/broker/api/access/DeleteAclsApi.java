@@ -48,9 +48,9 @@ public record DeleteAclsApi(ControllerClient controller, Authorizer authorizer, 
     @Override
     public Future<DeleteAclsResponseData> handle(RequestContext context, DeleteAclsRequestData request) {
         int count = request.filters().size();
-        Errors refusal = AclRules.refusal(hasRules, authorizer, context, AclOperation.ALTER);
+        Errors refusal = AclChecks.refusal(hasRules, authorizer, context, AclOperation.ALTER);
         if (refusal != Errors.NONE) {
-            return Future.succeededFuture(refused(Outcome.refused(refusal, AclRules.message(refusal)), count));
+            return Future.succeededFuture(refused(Outcome.refused(refusal, AclChecks.message(refusal)), count));
         }
         List<AclFilter> known = request.filters().stream()
                 .filter(it -> !isUnknown(it))

@@ -34,11 +34,11 @@ public record DescribeAclsApi(MetadataView metadata, Authorizer authorizer, bool
 
     @Override
     public Future<DescribeAclsResponseData> handle(RequestContext context, DescribeAclsRequestData request) {
-        Errors refusal = AclRules.refusal(hasRules, authorizer, context, AclOperation.DESCRIBE);
+        Errors refusal = AclChecks.refusal(hasRules, authorizer, context, AclOperation.DESCRIBE);
         if (refusal != Errors.NONE) {
             return Future.succeededFuture(new DescribeAclsResponseData()
                     .setErrorCode(refusal.code())
-                    .setErrorMessage(AclRules.message(refusal)));
+                    .setErrorMessage(AclChecks.message(refusal)));
         }
         AclFilter filter = new AclFilter(
                 ResourceType.fromCode(request.resourceTypeFilter()),

@@ -8,7 +8,7 @@ import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
-import io.tailrace.cluster.group.share.ShareRules;
+import io.tailrace.cluster.group.share.ShareGroupSettings;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.vertx.core.Future;
 import java.util.Map;
@@ -33,7 +33,7 @@ import org.apache.kafka.common.resource.ResourceType;
  * without fetching more. The response is sent when the acknowledgements are durable.
  */
 public record ShareAcknowledgeApi(
-        Bus bus, MetadataView metadata, Authorizer authorizer, ShareSessions sessions, ShareRules rules)
+        Bus bus, MetadataView metadata, Authorizer authorizer, ShareSessions sessions, ShareGroupSettings rules)
         implements KafkaApi<ShareAcknowledgeRequestData> {
 
     @Override

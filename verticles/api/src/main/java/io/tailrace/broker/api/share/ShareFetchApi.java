@@ -11,7 +11,7 @@ import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.ShareCall;
-import io.tailrace.cluster.group.share.ShareRules;
+import io.tailrace.cluster.group.share.ShareGroupSettings;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxBytes the maximum size of one response ({@code fetch.max.bytes})
  */
 public record ShareFetchApi(
-        Bus bus, MetadataView metadata, Authorizer authorizer, ShareSessions sessions, ShareRules rules, int maxBytes)
+        Bus bus, MetadataView metadata, Authorizer authorizer, ShareSessions sessions, ShareGroupSettings rules, int maxBytes)
         implements KafkaApi<ShareFetchRequestData> {
 
     private static final byte RECORD_LIMIT = 1;

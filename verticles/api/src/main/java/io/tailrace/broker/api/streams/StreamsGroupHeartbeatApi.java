@@ -9,7 +9,7 @@ import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
 import io.tailrace.cluster.group.streams.StreamsHeartbeatAnswer;
-import io.tailrace.cluster.group.streams.StreamsRules;
+import io.tailrace.cluster.group.streams.StreamsGroupSettings;
 import io.tailrace.cluster.group.streams.StreamsStatus;
 import io.tailrace.cluster.group.streams.StreamsTopologies;
 import io.tailrace.cluster.group.streams.Topology;
@@ -36,7 +36,7 @@ public record StreamsGroupHeartbeatApi(
         StreamsTopics topics,
         MetadataView metadata,
         Authorizer authorizer,
-        StreamsRules.Warmup warmup)
+        StreamsGroupSettings.Warmup warmup)
         implements KafkaApi<StreamsGroupHeartbeatRequestData> {
 
     /** The heartbeat interval after a member's topics were created, so that it gets its tasks soon. */

@@ -7,4 +7,4 @@ package io.tailrace.cluster.transaction;
  * @param idExpirationMs an id that is unused for this long is deleted ({@code transactional.id.expiration.ms})
  * @param expiryCheckMs the interval between checks for expired ids
  */
-public record TransactionRules(long idExpirationMs, long expiryCheckMs) {}
+public record TransactionSettings(long idExpirationMs, long expiryCheckMs) {}

@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
  * Validates a group's overrides beyond their syntax. They must be within the broker's limits, and the session timeout
  * must exceed the heartbeat interval.
  */
-final class GroupConfigRules {
+final class GroupConfigChecks {
 
     private static final List<String> KINDS = List.of("consumer", "share", "streams");
 
     private static final String DEAD_LETTER_PREFIX = "errors.deadletterqueue.topic.name.prefix";
 
-    private GroupConfigRules() {}
+    private GroupConfigChecks() {}
 
     static Outcome check(ConfigLayers node, Map<String, String> overrides) {
         for (Map.Entry<String, String> set : overrides.entrySet()) {

@@ -11,14 +11,14 @@ import io.tailrace.protocol.FrameLimits;
  * @param inFlightCount the maximum number of requests in flight on one connection; at least 1
  * @param queuedResponseBytes a connection starts no request while its unsent responses exceed this size
  */
-public record RequestRules(
+public record RequestLimits(
         FrameLimits beforeAuthentication, FrameLimits afterAuthentication, int inFlightCount, int queuedResponseBytes) {
 
     /**
      * Returns limits of 64 requests in flight and 1 MiB of responses. That keeps a socket busy, and is affordable for
      * all connections.
      */
-    public static RequestRules defaults() {
-        return new RequestRules(FrameLimits.beforeAuthentication(), FrameLimits.afterAuthentication(), 64, 1 << 20);
+    public static RequestLimits defaults() {
+        return new RequestLimits(FrameLimits.beforeAuthentication(), FrameLimits.afterAuthentication(), 64, 1 << 20);
     }
 }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *     [group.consumer.regex.refresh.interval.ms]
  * @param migration which live groups may change their protocol [group.consumer.migration.policy]
  */
-public record ConsumerRules(
+public record ConsumerGroupSettings(
         Bounded session,
         Bounded heartbeat,
         int movingHeartbeatMs,
@@ -32,7 +32,7 @@ public record ConsumerRules(
      * Kafka's defaults, except for the minimum time between two assignments, which is 0 here. Kafka sets it to one
      * second to limit the load on its coordinators.
      */
-    public static final ConsumerRules DEFAULT = new ConsumerRules(
+    public static final ConsumerGroupSettings DEFAULT = new ConsumerGroupSettings(
             new Bounded(45_000, 45_000, 60_000),
             new Bounded(5_000, 5_000, 15_000),
             100,
@@ -69,11 +69,11 @@ public record ConsumerRules(
         return assignment.of(groupConfigs.get(GroupConfigs.CONSUMER_ASSIGNMENT_INTERVAL_MS_CONFIG));
     }
 
-    public ConsumerRules withMaxSize(int size) {
-        return new ConsumerRules(session, heartbeat, movingHeartbeatMs, assignment, size, regexRefreshMs, migration);
+    public ConsumerGroupSettings withMaxSize(int size) {
+        return new ConsumerGroupSettings(session, heartbeat, movingHeartbeatMs, assignment, size, regexRefreshMs, migration);
     }
 
-    public ConsumerRules withMigration(MigrationPolicy policy) {
-        return new ConsumerRules(session, heartbeat, movingHeartbeatMs, assignment, maxSize, regexRefreshMs, policy);
+    public ConsumerGroupSettings withMigration(MigrationPolicy policy) {
+        return new ConsumerGroupSettings(session, heartbeat, movingHeartbeatMs, assignment, maxSize, regexRefreshMs, policy);
     }
 }

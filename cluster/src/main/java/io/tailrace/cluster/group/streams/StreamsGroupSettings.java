@@ -2,7 +2,7 @@
 package io.tailrace.cluster.group.streams;
 
 import io.tailrace.cluster.config.GroupConfigs;
-import io.tailrace.cluster.group.consumer.ConsumerRules.Bounded;
+import io.tailrace.cluster.group.consumer.ConsumerGroupSettings.Bounded;
 import java.util.Map;
 
 /**
@@ -18,7 +18,7 @@ import java.util.Map;
  * @param initialDelayMs how long the first assignment waits for more members [group.streams.initial.rebalance.delay.ms]
  * @param warmup how state is copied before its task moves
  */
-public record StreamsRules(
+public record StreamsGroupSettings(
         Bounded session,
         Bounded heartbeat,
         Bounded assignment,
@@ -37,7 +37,7 @@ public record StreamsRules(
     public record Warmup(int replicas, long acceptableLag, int offsetIntervalMs) {}
 
     /** Kafka's defaults. */
-    public static final StreamsRules DEFAULT = new StreamsRules(
+    public static final StreamsGroupSettings DEFAULT = new StreamsGroupSettings(
             new Bounded(45_000, 45_000, 60_000),
             new Bounded(5_000, 5_000, 15_000),
             new Bounded(1_000, 0, 15_000),
@@ -67,11 +67,11 @@ public record StreamsRules(
         return own == null ? initialDelayMs : Integer.parseInt(own);
     }
 
-    public StreamsRules withInitialDelayMs(int delayMs) {
-        return new StreamsRules(session, heartbeat, assignment, maxSize, standbys, delayMs, warmup);
+    public StreamsGroupSettings withInitialDelayMs(int delayMs) {
+        return new StreamsGroupSettings(session, heartbeat, assignment, maxSize, standbys, delayMs, warmup);
     }
 
-    public StreamsRules withMaxSize(int size) {
-        return new StreamsRules(session, heartbeat, assignment, size, standbys, initialDelayMs, warmup);
+    public StreamsGroupSettings withMaxSize(int size) {
+        return new StreamsGroupSettings(session, heartbeat, assignment, size, standbys, initialDelayMs, warmup);
     }
 }

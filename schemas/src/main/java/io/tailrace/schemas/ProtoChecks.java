@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Set;
 
 /** Rules of protoc that protobuf-java does not check. */
-final class ProtoRules {
+final class ProtoChecks {
 
     private static final Set<FieldDescriptor.JavaType> KEY_TYPES = Set.of(
             FieldDescriptor.JavaType.INT,
@@ -19,7 +19,7 @@ final class ProtoRules {
             FieldDescriptor.JavaType.BOOLEAN,
             FieldDescriptor.JavaType.STRING);
 
-    private ProtoRules() {}
+    private ProtoChecks() {}
 
     /**
      * Checks a file against protoc's rules. If {@code all} is false, it checks only the rules that the decoders rely
@@ -42,11 +42,11 @@ final class ProtoRules {
                             "a field of a oneof cannot be repeated or a map")));
             if (all) {
                 message.getFields().forEach(field -> checkField(message, field));
-                message.getEnumTypes().forEach(ProtoRules::checkEnum);
+                message.getEnumTypes().forEach(ProtoChecks::checkEnum);
             }
         }
         if (all) {
-            file.getEnumTypes().forEach(ProtoRules::checkEnum);
+            file.getEnumTypes().forEach(ProtoChecks::checkEnum);
         }
     }
 

@@ -15,9 +15,9 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.server.authorizer.internals.CidrUtils;
 
 /** The checks that the ACL APIs share. */
-final class AclRules {
+final class AclChecks {
 
-    private AclRules() {}
+    private AclChecks() {}
 
     /** Returns the error if ACLs are disabled or the client is not authorized, otherwise NONE. */
     static Errors refusal(boolean hasRules, Authorizer authorizer, RequestContext context, AclOperation operation) {

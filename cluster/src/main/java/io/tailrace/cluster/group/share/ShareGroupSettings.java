@@ -2,7 +2,7 @@
 package io.tailrace.cluster.group.share;
 
 import io.tailrace.cluster.config.GroupConfigs;
-import io.tailrace.cluster.group.consumer.ConsumerRules.Bounded;
+import io.tailrace.cluster.group.consumer.ConsumerGroupSettings.Bounded;
 import io.tailrace.cluster.share.ShareLimits;
 import java.util.Map;
 
@@ -19,7 +19,7 @@ import java.util.Map;
  * @param locks how many records of a partition are locked at most [group.share.partition.max.record.locks, .min.…,
  *     .max.…]
  */
-public record ShareRules(
+public record ShareGroupSettings(
         Bounded session,
         Bounded heartbeat,
         Bounded assignment,
@@ -34,7 +34,7 @@ public record ShareRules(
      * Kafka's defaults, except for the minimum time between two assignments, which is 0 here. Kafka sets it to one
      * second to limit the load on its coordinators.
      */
-    public static final ShareRules DEFAULT = new ShareRules(
+    public static final ShareGroupSettings DEFAULT = new ShareGroupSettings(
             new Bounded(45_000, 45_000, 60_000),
             new Bounded(5_000, 5_000, 15_000),
             new Bounded(0, 0, 15_000),

@@ -16,7 +16,7 @@ import java.util.Map;
  *     {@link #partialFrameMs(int)} too
  * @param authenticationMs a connection that has not authenticated after this long is closed
  */
-public record ConnectionRules(
+public record ConnectionLimits(
         int maxConnections,
         int maxPerIp,
         Map<String, Integer> maxPerIpOverrides,
@@ -33,7 +33,7 @@ public record ConnectionRules(
     /** The minimum rate at which a frame must arrive while others wait for memory. */
     private static final long BYTES_PER_SECOND = 16 * 1024;
 
-    public ConnectionRules {
+    public ConnectionLimits {
         maxPerIpOverrides = Map.copyOf(maxPerIpOverrides);
     }
 
@@ -41,8 +41,8 @@ public record ConnectionRules(
      * Returns Kafka's idle timeout, 10,000 connections with no limit for one address, 30 s for a frame and 10 s to
      * authenticate.
      */
-    public static ConnectionRules defaults() {
-        return new ConnectionRules(10_000, Integer.MAX_VALUE, Map.of(), 600_000, 30_000, 10_000);
+    public static ConnectionLimits defaults() {
+        return new ConnectionLimits(10_000, Integer.MAX_VALUE, Map.of(), 600_000, 30_000, 10_000);
     }
 
     /** Returns the default connection limit for a node with this much heap. */

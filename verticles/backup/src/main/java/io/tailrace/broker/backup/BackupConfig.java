@@ -11,7 +11,7 @@ import io.tailrace.broker.store.StoreAddress;
  * @param partitionWaitMs how long a partition that cannot be copied may delay the next restore point
  * @param verifyIntervalMs the time between the starts of two verifications, which read the whole backup
  */
-public record BackupRules(
+public record BackupConfig(
         StoreAddress address,
         Secrets secrets,
         long intervalMs,
@@ -29,6 +29,6 @@ public record BackupRules(
     /** Omits the secret. */
     @Override
     public String toString() {
-        return "BackupRules[" + address + "]";
+        return "BackupConfig[" + address + "]";
     }
 }

@@ -13,7 +13,7 @@ package io.tailrace.cluster.group;
  * @param offsetsRetentionMs [offsets.retention.minutes]
  * @param expiryCheckMs the interval between checks for expired offsets [offsets.retention.check.interval.ms]
  */
-public record GroupRules(
+public record GroupSettings(
         int minSessionTimeoutMs,
         int maxSessionTimeoutMs,
         int maxSize,
@@ -23,11 +23,11 @@ public record GroupRules(
         long expiryCheckMs) {
 
     /** Kafka's defaults. */
-    public static final GroupRules DEFAULT =
-            new GroupRules(6_000, 1_800_000, Integer.MAX_VALUE, 3_000, 4_096, 7L * 24 * 60 * 60 * 1000, 600_000);
+    public static final GroupSettings DEFAULT =
+            new GroupSettings(6_000, 1_800_000, Integer.MAX_VALUE, 3_000, 4_096, 7L * 24 * 60 * 60 * 1000, 600_000);
 
-    public GroupRules withMaxSize(int size) {
-        return new GroupRules(
+    public GroupSettings withMaxSize(int size) {
+        return new GroupSettings(
                 minSessionTimeoutMs,
                 maxSessionTimeoutMs,
                 size,
@@ -37,8 +37,8 @@ public record GroupRules(
                 expiryCheckMs);
     }
 
-    public GroupRules withInitialRebalanceDelayMs(long delayMs) {
-        return new GroupRules(
+    public GroupSettings withInitialRebalanceDelayMs(long delayMs) {
+        return new GroupSettings(
                 minSessionTimeoutMs,
                 maxSessionTimeoutMs,
                 maxSize,

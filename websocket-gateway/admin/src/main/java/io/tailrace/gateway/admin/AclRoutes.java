@@ -27,7 +27,7 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /** The admin routes for Kafka's access control lists (ACLs). */
-final class AccessRules {
+final class AclRoutes {
 
     private static final int VERSION = 3;
 
@@ -35,7 +35,7 @@ final class AccessRules {
 
     private final KafkaApis apis;
 
-    AccessRules(KafkaApis apis) {
+    AclRoutes(KafkaApis apis) {
         this.apis = apis;
     }
 
