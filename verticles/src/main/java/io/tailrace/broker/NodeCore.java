@@ -308,8 +308,8 @@ public final class NodeCore {
     }
 
     private TransactionCoordinatorVerticle transactions() {
-        TransactionSettings rules =
-                new TransactionSettings(config.transactions().transactionalIdExpirationMs(), TRANSACTION_EXPIRY_CHECK_MS);
+        TransactionSettings rules = new TransactionSettings(
+                config.transactions().transactionalIdExpirationMs(), TRANSACTION_EXPIRY_CHECK_MS);
         MetadataView view = metadata.view();
         int nodeId = config.node().id();
         TransactionCoordinatorVerticle.Dependencies transactionDeps = new TransactionCoordinatorVerticle.Dependencies(

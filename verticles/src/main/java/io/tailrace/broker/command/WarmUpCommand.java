@@ -56,7 +56,8 @@ final class WarmUpCommand {
             try {
                 serveTogether(data);
             } catch (ExecutionException | TimeoutException | IOException e) {
-                LOG.warn("nodes of a cluster will start more slowly", e); // keep the classes recorded so far
+                // The classes that were recorded so far are kept.
+                LOG.warn("the cluster warm-up failed, so nodes of a cluster will start more slowly", e);
             }
         } finally {
             delete(data);

@@ -46,7 +46,11 @@ import org.jspecify.annotations.Nullable;
  * if it does not join within its rebalance timeout, or does not send SyncGroup after it joined.
  */
 record ClassicMembers(
-        ConsumerGroupSettings rules, GroupTable groups, TopicCounts topics, ConsumerRebalance rebalance, Migration migration) {
+        ConsumerGroupSettings rules,
+        GroupTable groups,
+        TopicCounts topics,
+        ConsumerRebalance rebalance,
+        Migration migration) {
 
     private static final String PROTOCOL_TYPE = "consumer";
 

@@ -70,10 +70,12 @@ public record ConsumerGroupSettings(
     }
 
     public ConsumerGroupSettings withMaxSize(int size) {
-        return new ConsumerGroupSettings(session, heartbeat, movingHeartbeatMs, assignment, size, regexRefreshMs, migration);
+        return new ConsumerGroupSettings(
+                session, heartbeat, movingHeartbeatMs, assignment, size, regexRefreshMs, migration);
     }
 
     public ConsumerGroupSettings withMigration(MigrationPolicy policy) {
-        return new ConsumerGroupSettings(session, heartbeat, movingHeartbeatMs, assignment, maxSize, regexRefreshMs, policy);
+        return new ConsumerGroupSettings(
+                session, heartbeat, movingHeartbeatMs, assignment, maxSize, regexRefreshMs, policy);
     }
 }

@@ -64,12 +64,17 @@ public final class ConsumerKind extends ModernKind<ConsumerGroup> {
      * @param classic converts live groups from and to the classic protocol
      * @param image the newest cluster image that this node knows
      */
-    public ConsumerKind(ConsumerGroupSettings rules, GroupTable groups, Handover classic, Supplier<ClusterImage> image) {
+    public ConsumerKind(
+            ConsumerGroupSettings rules, GroupTable groups, Handover classic, Supplier<ClusterImage> image) {
         this(rules, groups, classic, image, ReadRacks.NONE);
     }
 
     public ConsumerKind(
-            ConsumerGroupSettings rules, GroupTable groups, Handover classic, Supplier<ClusterImage> image, ReadRacks racks) {
+            ConsumerGroupSettings rules,
+            GroupTable groups,
+            Handover classic,
+            Supplier<ClusterImage> image,
+            ReadRacks racks) {
         super(ConsumerGroup.class, groups, new MemberChecks("consumer", "partitions", rules.maxSize()));
         this.topics = new TopicCounts(image, racks);
         Migration migration = new Migration(rules, topics, classic, members);

@@ -76,9 +76,8 @@ final class Cleanables {
             return new SwapInCleaned.Reply(taken);
         } catch (StorageException offline) {
             LOG.error(
-                    "topic={} partition={}: cannot swap in a compacted segment, the log is offline",
-                    request.partition().topic(),
-                    request.partition().partition(),
+                    "{}: cannot swap in a compacted segment, the log is offline",
+                    request.partition().topicPartition(),
                     offline);
             return new SwapInCleaned.Reply(false);
         }

@@ -159,17 +159,10 @@ public final class CleanerVerticle extends VerticleBase {
         boolean isObsolete = failed.kind() == StorageException.Kind.NOT_FOUND
                 || chosen.claimed().claim().isVoid();
         if (isObsolete) {
-            LOG.debug(
-                    "topic={} partition={}: the log changed during compaction",
-                    partition.topic(),
-                    partition.partition());
+            LOG.debug("{}: the log changed during compaction", partition.topicPartition());
             backOff();
         } else if (failed.kind() == StorageException.Kind.NO_SPACE) {
-            LOG.warn(
-                    "topic={} partition={}: no space left to compact in",
-                    partition.topic(),
-                    partition.partition(),
-                    failed);
+            LOG.warn("{}: no space left to compact in", partition.topicPartition(), failed);
             backOff();
         } else {
             if (failed.kind() == StorageException.Kind.CORRUPT) {
@@ -182,11 +175,7 @@ public final class CleanerVerticle extends VerticleBase {
     }
 
     private void markUncleanable(PartitionKey partition, Exception cause) {
-        LOG.error(
-                "topic={} partition={}: cannot be compacted, and will not be until the next start",
-                partition.topic(),
-                partition.partition(),
-                cause);
+        LOG.error("{}: cannot be compacted, and will not be until the next start", partition.topicPartition(), cause);
         uncleanable.add(partition);
         backOff();
     }
@@ -220,9 +209,8 @@ public final class CleanerVerticle extends VerticleBase {
                 backOff();
             } else if (isLast) {
                 LOG.info(
-                        "topic={} partition={}: compacted up to offset {}, {} bytes became {}",
-                        partition.topic(),
-                        partition.partition(),
+                        "{}: compacted up to offset {}, {} bytes became {}",
+                        partition.topicPartition(),
                         result.cleanedTo(),
                         result.bytesBefore(),
                         result.bytesAfter());

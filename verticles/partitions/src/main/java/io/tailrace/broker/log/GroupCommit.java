@@ -272,9 +272,8 @@ final class GroupCommit {
 
     private void fail(LogFailure failure, long nowMs) {
         LOG.error(
-                "topic={} partition={}: write failed, {}",
-                failure.partition().topic(),
-                failure.partition().partition(),
+                "{}: write failed, {}",
+                failure.partition(),
                 failure.isRetriable() ? "no space left" : "the log is offline",
                 failure.cause());
         HostedPartition partition = partitions.hosted(failure.partition());

@@ -175,7 +175,7 @@ final class Housekeeping {
             try {
                 checkLog(next, nowMs);
             } catch (StorageException offline) {
-                LOG.error("topic={} partition={}: retention failed", next.topic(), next.partition(), offline);
+                LOG.error("{}: retention failed", next.topicPartition(), offline);
             }
         }
         return !round.isEmpty();
@@ -216,9 +216,8 @@ final class Housekeeping {
         if (deleted > 0) {
             partitions.onLogChanged(partition, nowMs);
             LOG.info(
-                    "topic={} partition={}: retention deleted {} segments, the log starts at {}",
-                    partition.topic().name(),
-                    key.partition(),
+                    "{}: retention deleted {} segments, the log starts at {}",
+                    key.topicPartition(),
                     deleted,
                     partition.log().logStartOffset());
         }

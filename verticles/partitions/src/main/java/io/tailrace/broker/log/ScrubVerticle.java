@@ -188,9 +188,8 @@ public final class ScrubVerticle extends VerticleBase {
 
     private void report(Found found, Damage damage) {
         LOG.error(
-                "topic={} partition={}: corrupt segment {} at position {}: {}",
-                found.partition().topic(),
-                found.partition().partition(),
+                "{}: corrupt segment {} at position {}: {}",
+                found.partition().topicPartition(),
                 damage.segment(),
                 damage.position(),
                 damage.what());

@@ -204,9 +204,8 @@ final class TieredLogs {
         if (deleted > 0) {
             partitions.onLogChanged(partition, nowMs);
             LOG.info(
-                    "topic={} partition={}: retention deleted {} segments, the local log starts at {}",
-                    partition.topic().name(),
-                    partition.key().partition(),
+                    "{}: retention deleted {} segments, the local log starts at {}",
+                    partition.key().topicPartition(),
                     deleted,
                     log.logStartOffset());
         }

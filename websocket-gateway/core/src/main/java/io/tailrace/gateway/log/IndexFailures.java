@@ -30,7 +30,7 @@ final class IndexFailures {
         Cause cause = causeOf(failure);
         if (causes.put(partition, cause) != cause) {
             LOG.warn(
-                    "a key index failed, so the log is scanned until it is rebuilt; partition={}",
+                    "{}: the key index failed, so the log is scanned until it is rebuilt",
                     partition.topicPartition(),
                     failure);
         }

@@ -381,9 +381,7 @@ public final class KeyIndexes {
             }
             if (!isVerified) {
                 if (!index.matches(batches)) {
-                    LOG.warn(
-                            "a key index does not match its log, and is rebuilt; partition={}",
-                            partition.topicPartition());
+                    LOG.warn("{}: the key index does not match its log, and is rebuilt", partition.topicPartition());
                     reset(result.logStartOffset());
                 }
                 isVerified = true;

@@ -373,7 +373,7 @@ public final class LogReads {
         if (failure instanceof RejectedExecutionException) {
             LOG.debug("a read has outlived its event loop; topic={}", partition.topic(), failure);
         } else {
-            LOG.warn("a read failed; topic={} partition={}", partition.topic(), partition.partition(), failure);
+            LOG.warn("{}: a read failed", partition.topicPartition(), failure);
         }
         return new ReadOutcome.Unavailable<>();
     }

@@ -134,7 +134,8 @@ public final class ShareSubscription {
      * Looks up the group's coordinator. In a new cluster, this request also makes the broker create the offsets topic.
      */
     private void findCoordinator() {
-        FindCoordinatorRequestData request = new FindCoordinatorRequestData().setCoordinatorKeys(List.of(params.group()));
+        FindCoordinatorRequestData request =
+                new FindCoordinatorRequestData().setCoordinatorKeys(List.of(params.group()));
         apis.ask(params.visitor(), FIND_VERSION, request).onComplete(found -> {
             if (!closed) {
                 beat();

@@ -50,7 +50,12 @@ import org.jspecify.annotations.Nullable;
  * @param maxBytes the maximum size of one response ({@code fetch.max.bytes})
  */
 public record ShareFetchApi(
-        Bus bus, MetadataView metadata, Authorizer authorizer, ShareSessions sessions, ShareGroupSettings rules, int maxBytes)
+        Bus bus,
+        MetadataView metadata,
+        Authorizer authorizer,
+        ShareSessions sessions,
+        ShareGroupSettings rules,
+        int maxBytes)
         implements KafkaApi<ShareFetchRequestData> {
 
     private static final byte RECORD_LIMIT = 1;
