@@ -43,7 +43,7 @@ public final class BrokerFixture extends StockClients implements AutoCloseable {
         return new BrokerFixture(config);
     }
 
-    /** As {@link #start}, on ports that the node has again after a {@link #restart}. */
+    /** Like {@link #start}, but on ports that stay the same after a {@link #restart}. */
     public static BrokerFixture startToRestart(Path dir, String... settings) throws IOException {
         List<String> all = new ArrayList<>(
                 List.of("listeners", "PLAINTEXT://127.0.0.1:" + FreePorts.one(), "http.port", "" + FreePorts.one()));
@@ -51,7 +51,7 @@ public final class BrokerFixture extends StockClients implements AutoCloseable {
         return start(dir, all.toArray(String[]::new));
     }
 
-    /** Stops it and starts it on the same data. */
+    /** Stops the node, and starts it again on the same data. */
     public void restart() {
         await(broker.stop());
         broker = await(Broker.start(BrokerConfig.of(config)));
@@ -69,12 +69,12 @@ public final class BrokerFixture extends StockClients implements AutoCloseable {
         return broker.ports().get("PLAINTEXT");
     }
 
-    /** Of the gateway. */
+    /** Returns the gateway's port. */
     public int httpPort() {
         return broker.ports().get(Broker.HTTP);
     }
 
-    /** Where a browser finds it. */
+    /** Returns the URL of the node's HTTP port. */
     public String web() {
         return "http://localhost:" + httpPort() + "/";
     }
@@ -84,12 +84,12 @@ public final class BrokerFixture extends StockClients implements AutoCloseable {
         return "127.0.0.1:" + port();
     }
 
-    /** Of one of several listeners. */
+    /** Returns the address of the named listener. */
     public String address(String listener) {
         return "127.0.0.1:" + broker.ports().get(listener);
     }
 
-    /** Polls until {@code count} records are there. */
+    /** Polls until {@code count} records have arrived. */
     public static List<ConsumerRecord<byte[], byte[]>> poll(KafkaConsumer<byte[], byte[]> consumer, int count) {
         return pollUntil(consumer, records -> records.size() >= count);
     }

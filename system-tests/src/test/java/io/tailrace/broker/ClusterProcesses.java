@@ -26,12 +26,12 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.awaitility.core.ThrowingRunnable;
 
-/** Nodes of one cluster as processes of their own, on loopback, that can be killed and started again. Node ids are from 1. */
+/** Runs the nodes of one cluster as processes that can be killed and restarted. Node ids begin at 1. */
 public final class ClusterProcesses implements AutoCloseable {
 
     private static final String SECRET = "the secret of a test cluster";
 
-    /** Runs that measure name a file with the JVM flags of real nodes, such as {@code bin/jvm/broker}. */
+    /** Measurements can name a file with the JVM flags of real nodes, such as {@code bin/jvm/broker}. */
     private static final List<String> FLAGS = Optional.ofNullable(System.getProperty("tailrace.chaos.jvm"))
             .map(file -> List.of("@" + file))
             .orElse(NodeJvm.SMALL);
@@ -58,18 +58,18 @@ public final class ClusterProcesses implements AutoCloseable {
         }
     }
 
-    /** On loopback; the nodes' data and what they print are in {@code dir}. Starts nothing yet. */
+    /** Prepares nodes on loopback, with their data and output in {@code dir}. Starts none of them. */
     public ClusterProcesses(Path dir, int nodes) throws IOException {
         this(dir, onLoopback(dir, nodes));
     }
 
-    /** What the nodes print goes to {@code dir}. Starts nothing yet. */
+    /** Prepares nodes at these places, with their output in {@code dir}. Starts none of them. */
     public ClusterProcesses(Path dir, List<Place> places) {
         this.dir = dir;
         this.places = List.copyOf(places);
     }
 
-    /** Places on loopback with free ports, with data in folders of {@code dir}. */
+    /** Returns places with free loopback ports, and with data in subdirectories of {@code dir}. */
     public static List<Place> onLoopback(Path dir, int nodes) throws IOException {
         List<Place> places = new ArrayList<>();
         for (int node = 1; node <= nodes; node++) {
@@ -121,7 +121,7 @@ public final class ClusterProcesses implements AutoCloseable {
         return config;
     }
 
-    /** Where the node keeps what it has. */
+    /** Returns the node's log directory. */
     public Path data(int node) {
         return places.get(node - 1).data();
     }
@@ -130,7 +130,7 @@ public final class ClusterProcesses implements AutoCloseable {
         return dir.resolve("output" + node);
     }
 
-    /** As {@code kill -9}. */
+    /** Kills the node like {@code kill -9}. */
     public void kill(int node) {
         Process process = running.remove(node);
         if (process != null) {
@@ -138,7 +138,7 @@ public final class ClusterProcesses implements AutoCloseable {
         }
     }
 
-    /** As {@code kill}: the node stops cleanly. */
+    /** Stops the node cleanly, like {@code kill}. */
     public void stop(int node) {
         Process process = running.remove(node);
         if (process != null) {
@@ -147,7 +147,7 @@ public final class ClusterProcesses implements AutoCloseable {
         }
     }
 
-    /** As {@code kill} for all of these at once; done when their processes have ended. */
+    /** Stops these nodes cleanly at the same time. The future completes when their processes have ended. */
     public CompletableFuture<Void> stopTogether(int... nodes) {
         return CompletableFuture.allOf(IntStream.of(nodes)
                 .mapToObj(running::remove)
@@ -159,23 +159,23 @@ public final class ClusterProcesses implements AutoCloseable {
                 .toArray(CompletableFuture[]::new));
     }
 
-    /** Whether the node runs; one that has ended by itself does not. A paused one does. */
+    /** Returns true if the node's process is alive, also while it is paused. */
     public boolean isRunning(int node) {
         Process process = running.get(node);
         return process != null && process.isAlive();
     }
 
-    /** Holds a node as it is ({@code SIGSTOP}). Only where there is {@code kill}. */
+    /** Suspends the node with {@code SIGSTOP}. Needs the command {@code kill}. */
     public void pause(int node) throws IOException {
         signal(node, "STOP");
     }
 
-    /** Lets a node go on. */
+    /** Resumes a paused node. */
     public void resume(int node) throws IOException {
         signal(node, "CONT");
     }
 
-    /** Has each node that runs print what its threads are at, among all else that it prints. */
+    /** Makes each running node write a thread dump to its output. */
     public void dumpThreads() throws IOException {
         for (int node = 1; node <= places.size(); node++) {
             signal(node, "QUIT");
@@ -231,7 +231,7 @@ public final class ClusterProcesses implements AutoCloseable {
         return places.get(node - 1).kafka();
     }
 
-    /** All nodes, for a client to begin with. */
+    /** Returns the {@code bootstrap.servers} of all nodes. */
     public String bootstrap() {
         return places.stream().map(Place::kafka).collect(Collectors.joining(","));
     }
@@ -240,7 +240,7 @@ public final class ClusterProcesses implements AutoCloseable {
         return places.size();
     }
 
-    /** An admin client that knows the given nodes; all if none is given. */
+    /** Returns an admin client that bootstraps from the given nodes, or from all if none is given. */
     public Admin admin(int... nodes) {
         IntStream known = nodes.length == 0 ? IntStream.rangeClosed(1, places.size()) : IntStream.of(nodes);
         return Admin.create(Map.of(
@@ -281,17 +281,17 @@ public final class ClusterProcesses implements AutoCloseable {
         }
     }
 
-    /** All that a node has printed. */
+    /** Returns all lines of the node's output. */
     public List<String> printed(int node) throws IOException {
         return Files.readAllLines(output(node));
     }
 
-    /** Where the node listens for others; the two ports after it are its own too. */
+    /** Returns the port of the node's {@code cluster.listener}. The node also uses the next two. */
     public int clusterPort(int node) {
         return places.get(node - 1).clusterPort();
     }
 
-    /** The last that each node printed; for the message of a failure. */
+    /** Returns the end of each node's output, for the message of a failed test. */
     public String outputs() {
         StringBuilder all = new StringBuilder();
         for (int node = 1; node <= places.size(); node++) {

@@ -17,10 +17,10 @@ import java.util.concurrent.TimeUnit;
  */
 public final class NodeJvm {
 
-    /** Of a node that a test starts, unless it is the heap that the test is about. The second compiler would never pay for itself. */
+    /** The JVM flags of a test node, unless the test is about the heap. Tests are too short to profit from the optimizing compiler. */
     public static final List<String> SMALL = List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
-    /** Set by the build, which packages before it tests; what else lies there may be old. */
+    /** The jar that the build has packaged before the tests. Other jars in its directory may be stale. */
     private static final String PACKAGED = System.getProperty("tailrace.test.jar", "");
 
     private static final String MAIN = "io.tailrace.broker.Main";
@@ -43,12 +43,12 @@ public final class NodeJvm {
 
     private NodeJvm() {}
 
-    /** The command that runs {@code tailrace} with the given flags of the JVM; its arguments are to be added. */
+    /** Returns the command that runs {@code tailrace} with these JVM flags. The caller appends the arguments. */
     public static List<String> tailrace(List<String> flags) {
         return command(flags, PACKAGED, MAIN);
     }
 
-    /** The command that runs a program of the tests with the given flags of the JVM; its arguments are to be added. */
+    /** Returns the command that runs a test program with these JVM flags. The caller appends the arguments. */
     public static List<String> program(List<String> flags, String mainClass) {
         // What follows the part that is archived may be anything.
         String tests = Path.of("target", "test-classes").toAbsolutePath().toString();
@@ -81,7 +81,7 @@ public final class NodeJvm {
         return archive;
     }
 
-    /** Made once for each build, by a node that serves for a moment; in two ways, of which older JVMs have one. */
+    /** Records the class archive once for each build, with a node that serves briefly. Older JVMs support only one of the two formats. */
     private static List<String> archiveOf(Path jar) {
         boolean isAot = Runtime.version().feature() >= 25;
         Path file = jar.resolveSibling(isAot ? "tests.aot" : "tests.jsa");

@@ -25,13 +25,13 @@ import org.openqa.selenium.chrome.ChromeOptions;
 import org.openqa.selenium.logging.LogType;
 import org.openqa.selenium.logging.LoggingPreferences;
 
-/** A browser without a window. */
+/** A headless browser. */
 final class Chromium implements AutoCloseable {
 
     private static final Path PICTURES = Path.of("target", "pictures");
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    /** A name that browsers do not take for this machine, and so for no secure context. */
+    /** A host name that browsers do not treat as localhost, so its pages are not a secure context. */
     static final String ELSEWHERE = "console.test";
 
     /** Saves CPU that no page needs: an emulated graphics card, a new process for each page load, and the browser's own toolbar and pop-ups. */
@@ -106,17 +106,17 @@ final class Chromium implements AutoCloseable {
         return driver.executeScript(script, arguments);
     }
 
-    /** The value of an expression. */
+    /** Evaluates a JavaScript expression, and returns its value as a number. */
     int number(String expression) {
         return ((Number) run("return " + expression)).intValue();
     }
 
-    /** How many elements fit a selector. */
+    /** Returns the number of elements that match a CSS selector. */
     int count(String css) {
         return driver.findElements(By.cssSelector(css)).size();
     }
 
-    /** For a script that calls its last argument when it is done. */
+    /** Runs an asynchronous script, which calls its last argument when it is done. */
     Object later(String script) {
         driver.manage().timeouts().scriptTimeout(PATIENCE);
         return driver.executeAsyncScript(script);
@@ -126,24 +126,24 @@ final class Chromium implements AutoCloseable {
         return first(By.cssSelector(css), WebElement::isDisplayed);
     }
 
-    /** A button, link or heading by its words. */
+    /** Finds a button, link or heading by its text. */
     WebElement named(String tag, String text) {
         return first(
                 By.xpath("//" + tag + "[normalize-space()='" + text + "']"),
                 element -> element.isDisplayed() && element.isEnabled());
     }
 
-    /** Types where the focus is. */
+    /** Sends keys to the focused element. */
     void type(CharSequence... keys) {
         driver.switchTo().activeElement().sendKeys(keys);
     }
 
-    /** What has the focus, by what it says. */
+    /** Returns a description of the focused element. */
     String focused() {
         return (String) run("const it = document.activeElement; return it.ariaLabel ?? it.textContent.trim()");
     }
 
-    /** As if a cookie had ended. */
+    /** Deletes a cookie, as if it had expired. */
     void forget(String cookie) {
         driver.manage().deleteCookieNamed(cookie);
     }
@@ -156,12 +156,12 @@ final class Chromium implements AutoCloseable {
         driver.navigate().refresh();
     }
 
-    /** As if it were elsewhere, such as "America/New_York". */
+    /** Sets the browser's time zone, such as "America/New_York". */
     void zone(String id) {
         driver.executeCdpCommand("Emulation.setTimezoneOverride", Map.of("timezoneId", id));
     }
 
-    /** Takes the network away from the page, or gives it back. */
+    /** Disconnects the page from the network, or reconnects it. */
     void offline(boolean isOffline) {
         driver.executeCdpCommand("Network.enable", Map.of());
         driver.executeCdpCommand(
@@ -169,7 +169,7 @@ final class Chromium implements AutoCloseable {
                 Map.of("offline", isOffline, "latency", 0, "downloadThroughput", -1, "uploadThroughput", -1));
     }
 
-    /** As on a phone of that width. */
+    /** Emulates a phone of this width. */
     void narrow(int width) {
         narrow(width, 844);
     }
@@ -180,7 +180,7 @@ final class Chromium implements AutoCloseable {
                 Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", true));
     }
 
-    /** As in a window again. */
+    /** Ends the emulation of {@link #narrow}. */
     void widen() {
         driver.executeCdpCommand("Emulation.clearDeviceMetricsOverride", Map.of());
     }
@@ -218,7 +218,7 @@ final class Chromium implements AutoCloseable {
         return ((String) run("return document.body.innerText.replace(/\\s+/g, ' ')")).contains(text);
     }
 
-    /** What of the page keeps some people out, by the rules of WCAG. */
+    /** Returns the page's violations of the WCAG accessibility rules. */
     List<?> barriers() {
         try {
             if (!(Boolean) run("return 'axe' in window")) {
@@ -230,7 +230,7 @@ final class Chromium implements AutoCloseable {
         return (List<?>) later(LOOK);
     }
 
-    /** What the browser complained of: refused scripts, errors of ours, failed requests. */
+    /** Returns the warnings and errors of the browser's console, such as blocked scripts and failed requests. */
     List<String> complaints() {
         return driver.manage().logs().get(LogType.BROWSER).getAll().stream()
                 .filter(line -> line.getLevel().intValue() >= Level.WARNING.intValue())

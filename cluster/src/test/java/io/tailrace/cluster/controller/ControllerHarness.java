@@ -77,7 +77,7 @@ public final class ControllerHarness {
                         "transaction.version", new FeatureLevels((short) 0, (short) 2, (short) 2)));
     }
 
-    /** Leads, with node 1 (its own) registered. */
+    /** Returns an active controller whose own node, 1, is registered. */
     static ControllerHarness leading() {
         return leading(config(), ConfigPolicy.permissive());
     }
@@ -90,7 +90,7 @@ public final class ControllerHarness {
         return harness;
     }
 
-    /** Leads, with nodes 1 (its own), 2 and 3. */
+    /** Returns an active controller with the nodes 1 (its own), 2 and 3. */
     public static ControllerHarness leadingThree() {
         return leading(
                         new ControllerConfig(
@@ -134,7 +134,7 @@ public final class ControllerHarness {
         return reply.topics().get(0).id();
     }
 
-    /** Creates topic "t" with one partition on these. */
+    /** Creates topic "t" with one partition on these replicas. */
     public Uuid place(int minInSync, Integer... replicas) {
         ask(create(new NewTopic(
                 "t",
@@ -145,12 +145,12 @@ public final class ControllerHarness {
         return id();
     }
 
-    /** Of topic "t". */
+    /** Returns the id of topic "t". */
     public Uuid id() {
         return published().topic("t").orElseThrow().id();
     }
 
-    /** The first of topic "t". */
+    /** Returns partition 0 of topic "t". */
     public PartitionImage partition() {
         return published().partition("t", 0).orElseThrow();
     }
@@ -159,7 +159,7 @@ public final class ControllerHarness {
         return Optional.ofNullable(published().brokers().get(node)).orElseThrow();
     }
 
-    /** The leader of {@link #partition} finds these in sync. A node that there is not counts as one of an early start. */
+    /** Returns a proposal of this ISR for {@link #partition}. An unregistered node gets an arbitrary broker epoch. */
     public IsrChange inSync(Integer... isr) {
         PartitionImage now = partition();
         return inSync(now.leaderEpoch(), now.partitionEpoch(), isr);
@@ -176,14 +176,14 @@ public final class ControllerHarness {
         return new IsrChange(id(), 0, leaderEpoch, partitionEpoch, members);
     }
 
-    /** The reply to a leader that proposes a change of {@link #partition}. */
+    /** Proposes a change of {@link #partition} as this leader, and returns the reply. */
     public AlteredPartition alter(int leader, IsrChange change) {
         var reply = (PartitionsAltered)
                 ask(new AlterPartition(leader, broker(leader).epoch(), List.of(change)));
         return reply.partitions().get(0);
     }
 
-    /** The reply, with everything committed. */
+    /** Sends the request, commits all entries, and returns the reply. */
     public ControllerReply ask(ControllerRequest request) {
         long id = submit(request);
         commitAll();
@@ -237,7 +237,7 @@ public final class ControllerHarness {
         return now;
     }
 
-    /** The last image that was shown to the node. */
+    /** Returns the last image that was published to the node. */
     public ClusterImage published() {
         return published;
     }

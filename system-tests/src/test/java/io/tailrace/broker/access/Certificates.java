@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 
-/** Keys and certificates as an operator makes them: with the JDK's keytool. */
+/** Creates keys and certificates with the JDK's keytool, as an operator would. */
 public final class Certificates {
 
     public static final String PASSWORD = "changeit";
@@ -22,7 +22,7 @@ public final class Certificates {
         this.dir = dir;
     }
 
-    /** A store with a key of its own, signed by itself. */
+    /** Returns a key store with a new key and its self-signed certificate. */
     public Path identity(String name) throws Exception {
         return identity(name, 0, "ip:127.0.0.1");
     }
@@ -46,7 +46,7 @@ public final class Certificates {
         return store;
     }
 
-    /** The same as programs write it that renew certificates: the key, then the certificate, as PEM. */
+    /** Returns the key and then the certificate as PEM, as programs that renew certificates write them. */
     static String pem(Path identity) throws Exception {
         KeyStore store = KeyStore.getInstance(identity.toFile(), PASSWORD.toCharArray());
         String alias = store.aliases().nextElement();
@@ -59,7 +59,7 @@ public final class Certificates {
                 + "-----\n";
     }
 
-    /** A store that believes these identities. */
+    /** Returns a trust store with the certificates of these identities. */
     public Path trusting(String name, Path... identities) throws Exception {
         Path store = dir.resolve(name + ".p12");
         KeyStore trusted = KeyStore.getInstance("PKCS12");

@@ -11,21 +11,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** A command of {@code tailrace} that runs in this process, with what it prints. */
+/** Runs a {@code tailrace} command in this process, and captures its output. */
 public final class TypedLine {
 
     private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
     private final ByteArrayOutputStream complaints = new ByteArrayOutputStream();
     private int code = -1;
 
-    /** Runs it to its end. A server among the words is taken instead of {@code server}. */
+    /** Runs the command to completion. A server in its arguments overrides {@code server}. */
     public static TypedLine run(String server, byte[] input, String... words) {
         TypedLine line = new TypedLine();
         line.start(server, input, words);
         return line;
     }
 
-    /** Runs it to its end, with only these variables. */
+    /** Runs the command to completion, with only these environment variables. */
     static TypedLine run(Map<String, String> environment, String... words) {
         TypedLine line = new TypedLine();
         line.start(environment, new byte[0], words);
@@ -59,12 +59,12 @@ public final class TypedLine {
         return printed.toByteArray();
     }
 
-    /** What is on standard output. */
+    /** Returns the lines of standard output. */
     public List<String> lines() {
         return printed.toString(UTF_8).lines().toList();
     }
 
-    /** What is on standard error until now. */
+    /** Returns what the command has written to standard error so far. */
     public String complaints() {
         return complaints.toString(UTF_8);
     }

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** The JDK's WebSocket, one frame after the other. */
+/** A blocking client over the JDK's WebSocket that returns frames one at a time. */
 public final class Socket implements WebSocket.Listener, AutoCloseable {
 
     private static final int PATIENCE_S = 60;
@@ -37,7 +37,7 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
         return open(client, address, "tailrace.v1.json");
     }
 
-    /** @param preferred sub-protocol, and others that will do */
+    /** Connects, and offers the preferred sub-protocol before the others. */
     public static Socket open(HttpClient client, URI address, String preferred, String... others) {
         Socket opened = new Socket();
         opened.socket = client.newWebSocketBuilder()
@@ -47,7 +47,7 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
         return opened;
     }
 
-    /** For what is not said in whole messages. */
+    /** Returns the underlying socket, for tests that send fragments or control frames. */
     WebSocket raw() {
         return socket;
     }
@@ -113,17 +113,17 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
         return pongs.poll(PATIENCE_S, TimeUnit.SECONDS);
     }
 
-    /** With the status of the other side's goodbye, when that has come. */
+    /** Returns a future that completes with the status of the server's close frame. */
     public CompletableFuture<Integer> closed() {
         return closed;
     }
 
-    /** Waits for the other side's goodbye; the status it has. */
+    /** Waits for the server's close frame, and returns its status. */
     int closeStatus() throws Exception {
         return closed.get(PATIENCE_S, TimeUnit.SECONDS);
     }
 
-    /** The next frame of one of these types; others are passed over. */
+    /** Returns the next frame of one of these types, and skips all others. */
     public JsonObject next(String... types) throws InterruptedException {
         while (true) {
             JsonObject frame = next();
@@ -134,7 +134,7 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
         }
     }
 
-    /** Exactly so many more values; fails if a data frame brings more. */
+    /** Returns the next {@code count} values; fails if a data frame brings more. */
     public List<String> values(int count) throws InterruptedException {
         values.clear();
         while (values.size() < count) {
@@ -144,7 +144,7 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
         return List.copyOf(values);
     }
 
-    /** So many values, those passed over before included. */
+    /** Waits for {@code count} values, including those of skipped frames, and returns all. */
     List<String> allValues(int count) throws InterruptedException {
         while (values.size() < count) {
             keep(next());

@@ -46,10 +46,10 @@ class ClusterTransactionsIT {
     private static final String GROUP = "copiers";
     private static final int PARTITIONS = 3;
 
-    /** More than are copied during the test. */
+    /** The input has more records than the test copies. */
     private static final int RECORDS = 90_000;
 
-    /** Transactions that go well before, and again after, a node is killed. */
+    /** The number of transactions that must commit before a node is killed, and again afterwards. */
     private static final int TRANSACTIONS = 50;
 
     private static final String[] SETTINGS = {
@@ -117,7 +117,7 @@ class ClusterTransactionsIT {
         }
     }
 
-    /** As many as the offsets say that are committed with them. */
+    /** Asserts that the output has exactly the records below the committed offsets, each once and in order. */
     private void assertEachOnceAndInOrder() {
         Map<String, Object> config = clients();
         config.put("isolation.level", "read_committed");
@@ -156,7 +156,7 @@ class ClusterTransactionsIT {
         return new HashMap<>(Map.of("bootstrap.servers", cluster.bootstrap()));
     }
 
-    /** Copies in portions of ten; what is aborted it copies again. */
+    /** Copies ten records in each transaction, and repeats those of an aborted one. */
     private final class Copier extends Thread {
 
         private final AtomicInteger committed = new AtomicInteger();
@@ -193,7 +193,7 @@ class ClusterTransactionsIT {
             }
         }
 
-        /** Until there is no going on with it; another then takes its place, and begins with what is committed. */
+        /** Copies until the producer fails for good. Its successor resumes at the committed offsets. */
         private void copyWithOneProducer() {
             Map<String, Object> reading = clients();
             reading.put("group.id", GROUP);

@@ -49,12 +49,12 @@ public final class ControllerAtHand extends InstantController {
         addNode(NODE, new Endpoint("PLAINTEXT", "PLAINTEXT", "", 0));
     }
 
-    /** Of a node that can go on with all settings. */
+    /** Returns the dynamic settings of a node that accepts every change. */
     public NodeSettings settings() {
         return new NodeSettings(PROPERTIES, this, all -> Future.succeededFuture(Outcome.ok()));
     }
 
-    /** A further node, there and unfenced. */
+    /** Registers another node, and unfences it. */
     public void addNode(int id, Endpoint... endpoints) {
         BrokerRegistered registered = (BrokerRegistered)
                 ask(new RegisterBroker(id, new Uuid(9, id), CLUSTER, List.of(endpoints), Optional.of("rack-" + id)));

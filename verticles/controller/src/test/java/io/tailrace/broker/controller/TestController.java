@@ -28,13 +28,13 @@ public final class TestController extends InstantController {
                 ConfigPolicy.permissive());
     }
 
-    /** A node starts; it is there at once. */
+    /** Registers a node, and unfences it at once. */
     public void join(int node, Uuid incarnationId) {
         long unused = register(node, incarnationId);
         fence(node, false);
     }
 
-    /** The broker epoch. A node that is there has to be fenced first. */
+    /** Registers a node, and returns its broker epoch. An active node must be fenced first. */
     public long register(int node, Uuid incarnationId) {
         return register(node, incarnationId, "");
     }
@@ -45,7 +45,7 @@ public final class TestController extends InstantController {
                 .brokerEpoch();
     }
 
-    /** Of a node that keeps no partitions. */
+    /** Registers a node that keeps no partitions, and returns its broker epoch. */
     long registerStateless(int node) {
         return ((ControllerReply.BrokerRegistered) ask(new ControllerRequest.RegisterBroker(
                         node,
@@ -72,7 +72,7 @@ public final class TestController extends InstantController {
                 true));
     }
 
-    /** Sets a key; empty takes away what is set. */
+    /** Sets a key, or deletes it if the value is empty. */
     public void configure(ConfigTarget target, String key, String value) {
         ControllerRequest.ConfigChange change = value.isEmpty()
                 ? new ControllerRequest.ConfigChange(ControllerRequest.ConfigOperation.DELETE, key, Optional.empty())

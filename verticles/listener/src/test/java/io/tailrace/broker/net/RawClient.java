@@ -40,7 +40,7 @@ public final class RawClient implements AutoCloseable {
         return socket;
     }
 
-    /** Uses a socket that is connected. */
+    /** Wraps a connected socket. */
     public RawClient(Socket socket) throws IOException {
         this.socket = socket;
         socket.setTcpNoDelay(true);
@@ -62,7 +62,7 @@ public final class RawClient implements AutoCloseable {
         send(frame(api, version, correlationId, body));
     }
 
-    /** A request as a client would write it, with its length. */
+    /** Encodes a request as a client would, with its length prefix. */
     public static byte[] frame(ApiKeys api, int version, int correlationId, ApiMessage body) {
         short bodyVersion = (short) version;
         short headerVersion = api.requestHeaderVersion(bodyVersion);
@@ -79,7 +79,7 @@ public final class RawClient implements AutoCloseable {
         return bytes.array();
     }
 
-    /** A length and that many arbitrary bytes. */
+    /** Returns arbitrary bytes behind their length prefix. */
     public static byte[] frame(byte[] content) {
         return ByteBuffer.allocate(4 + content.length)
                 .putInt(content.length)
@@ -87,14 +87,14 @@ public final class RawClient implements AutoCloseable {
                 .array();
     }
 
-    /** The next response, from its correlation id on. */
+    /** Reads the next response, without its length prefix. */
     public ByteBuffer receive() throws IOException {
         byte[] frame = new byte[in.readInt()];
         in.readFully(frame);
         return ByteBuffer.wrap(frame);
     }
 
-    /** The next response, whose correlation id must be this one, as a message. */
+    /** Reads and decodes the next response, which must have this correlation id. */
     public <T extends ApiMessage> T receive(ApiKeys api, int version, int correlationId, T into) throws IOException {
         ByteBuffer frame = receive();
         int answered = frame.getInt();
@@ -111,7 +111,7 @@ public final class RawClient implements AutoCloseable {
         return into;
     }
 
-    /** Whether the broker hangs up; bytes that come before are swallowed. */
+    /** Returns true if the broker closes the connection. Discards the bytes that arrive before that. */
     public boolean isHungUpOn() throws IOException {
         try {
             byte[] swallowed = new byte[8192];
@@ -127,7 +127,7 @@ public final class RawClient implements AutoCloseable {
         }
     }
 
-    /** Whether a response begins to arrive within this time; it is not read. */
+    /** Returns true if a response begins to arrive within this time, and leaves it unread. */
     public boolean isAnswered(int withinMs) throws IOException {
         long deadline = System.nanoTime() + 1_000_000L * withinMs;
         while (in.available() == 0 && System.nanoTime() < deadline) {
@@ -136,7 +136,7 @@ public final class RawClient implements AutoCloseable {
         return in.available() > 0;
     }
 
-    /** Whether nothing arrives for a while. */
+    /** Returns true if no bytes arrive within this time. */
     boolean isSilent(int forMs) throws IOException {
         socket.setSoTimeout(forMs);
         try {
@@ -148,7 +148,7 @@ public final class RawClient implements AutoCloseable {
         }
     }
 
-    /** Ends with a reset rather than with a farewell. */
+    /** Closes the connection with a TCP reset instead of a FIN. */
     void reset() {
         try {
             socket.setSoLinger(true, 0);
