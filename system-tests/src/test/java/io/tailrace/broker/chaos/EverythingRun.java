@@ -84,7 +84,7 @@ final class EverythingRun {
                 new ChurnActivity(cluster, options));
     }
 
-    private Map<String, Disruption> faults(NodeFaults nodes, StorageFaults storage) {
+    private Map<String, Disruption> faults(NodeFaults nodes, StorageFaults storage, StoreOperations operations) {
         Map<String, Disruption> all = new TreeMap<>();
         all.put("kill", nodes::kill);
         all.put("pause", nodes::pause);
@@ -98,6 +98,10 @@ final class EverythingRun {
         all.put("damaged-object", storage::damageObject);
         all.put("removed-segments", storage::removeSegments);
         all.put("damaged-segment", storage::damageSegment);
+        all.put("recall", operations::recall);
+        if (nodes.mayStop(NodeFaults.WITNESS)) {
+            all.put("new-secret", operations::changeSecret);
+        }
         if (!options.faults().isEmpty() && !options.faults().equals("all")) {
             List<String> named = List.of(options.faults().split(","));
             if (!all.keySet().containsAll(named)) {
@@ -125,7 +129,6 @@ final class EverythingRun {
         referee.say(
                 "faults: " + inflicted + "; anomalies: " + referee.anomalies().size());
         if (!referee.anomalies().isEmpty()) {
-
             referee.say("to repeat the run: " + command());
         }
         return referee.anomalies();
@@ -138,13 +141,13 @@ final class EverythingRun {
         settings.putAll(minio.settings("backup", SecuredCluster.BACKUP_BUCKET));
         settings.put("backup.retention.ms", Long.toString(options.retentionMs()));
         if (random.nextBoolean()) {
-            settings.put("remote.storage.secret", "the secret of the remote store");
+            settings.put(StoreOperations.SECRET, "the secret of the remote store");
         }
         List<String> racks = new ArrayList<>(List.of("a", "a", "b", "b", "c"));
         Collections.shuffle(racks, random);
         racks.add("c");
         referee.say("seed " + options.seed() + ", racks " + racks + ", encrypted objects: "
-                + settings.containsKey("remote.storage.secret"));
+                + settings.containsKey(StoreOperations.SECRET));
         Path keystore = SecuredCluster.createKeystore(dir);
         List<Activity> activities;
         Map<String, Object> original;
@@ -185,7 +188,7 @@ final class EverythingRun {
         ClusterStatus status = new ClusterStatus(cluster);
         NodeFaults nodes = new NodeFaults(cluster, options.soak());
         StorageFaults storage = new StorageFaults(cluster, minio, nodes);
-        Map<String, Disruption> faults = faults(nodes, storage);
+        Map<String, Disruption> faults = faults(nodes, storage, new StoreOperations(cluster, nodes, storage, settings));
         if (!options.earlier().isEmpty()) {
             cluster.beginWith(earlierRelease());
         }

@@ -211,6 +211,11 @@ final class SecuredCluster implements AutoCloseable {
         return !earlier.containsKey(node);
     }
 
+    /** Changes settings of all nodes. Each applies them when it starts again. */
+    void setForNextStarts(Map<String, String> changed) {
+        settings.putAll(changed);
+    }
+
     Map<String, String> settings(int node) {
         Map<String, String> own = new TreeMap<>(settings);
         own.put("listeners", "SASL_SSL://" + processes.address(node));

@@ -151,7 +151,7 @@ final class StorageFaults {
     }
 
     /** Returns the keys of a partition's objects by their end offsets. Offsets with two uploads are left out. */
-    private NavigableMap<Long, String> objects(TopicPartition partition) throws Exception {
+    NavigableMap<Long, String> objects(TopicPartition partition) throws Exception {
         String topicId = cluster.describe(partition.topic()).topicId().toString();
         NavigableMap<Long, String> keys = new TreeMap<>();
         Set<Long> ambiguous = new HashSet<>();
