@@ -98,7 +98,8 @@ record StoreOperations(SecuredCluster cluster, NodeFaults nodes, StorageFaults s
         new ClusterStatus(cluster).awaitWhole();
         cluster.referee.await("all objects have the new secret", () -> {
             String status = cluster.command("tiering", "status");
-            List<String> lines = status.lines().filter(it -> it.contains("secret")).toList();
+            List<String> lines =
+                    status.lines().filter(it -> it.contains("secret")).toList();
             return status.contains("no object needs " + PREVIOUS_SECRETS) ? "" : "the status says " + lines;
         });
     }

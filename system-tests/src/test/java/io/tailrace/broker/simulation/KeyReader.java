@@ -2,7 +2,6 @@
 package io.tailrace.broker.simulation;
 
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.log.keys.KeyHits;
 import io.tailrace.log.keys.KeyQuery;
 import io.vertx.core.Future;
@@ -40,11 +39,13 @@ final class KeyReader implements CheckingClient {
         ByteBuffer key = Workload.keyOf(client.random.nextInt(Workload.KEYS));
         KeyQuery query = new KeyQuery(Set.of(key), Set.of(), 0, until, client.random.nextBoolean(), 10_000);
         return host.node()
-                .call(node -> {
-                    TopicImage topic =
-                            node.core().metadata().image().topic(Plan.EVENTS).orElseThrow();
-                    return node.keyIndexes().find(PartitionKey.of(topic, partition.partition()), query, MAX_WAIT_MS);
-                })
+                .call(node -> node.core()
+                        .metadata()
+                        .image()
+                        .topic(Plan.EVENTS)
+                        .map(topic -> PartitionKey.of(topic, partition.partition()))
+                        .map(it -> node.keyIndexes().find(it, query, MAX_WAIT_MS))
+                        .orElseGet(() -> Future.failedFuture(DisconnectException.INSTANCE)))
                 .compose(found -> {
                     KeyHits hits = found.orElse(new KeyHits(0, 0, List.of()));
                     records.subMap(hits.from(), hits.until()).forEach((offset, value) -> {
