@@ -448,7 +448,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     private LeaderEffect<T> proposal() {
         List<Integer> proposed = inSync.proposed();
         if (proposed == null) {
-            throw new IllegalStateException("nothing is proposed");
+            throw new IllegalStateException("no ISR change is pending in leader epoch " + leaderEpoch());
         }
         return new LeaderEffect.AlterIsr<>(
                 leaderEpoch(),
