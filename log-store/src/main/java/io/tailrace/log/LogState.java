@@ -382,7 +382,8 @@ final class LogState {
 
     /**
      * Explains segments that begin above the checkpointed start. A crash may have come between retention and its
-     * checkpoint, and the deleted segments then still await their removal. Otherwise they are lost.
+     * checkpoint, and the deleted segments then still await their removal. Otherwise they count as lost, also if the
+     * checkpoint is missing: a needless copy costs less than a start that makes other replicas delete their records.
      */
     private void onLaterStart() {
         boolean wereDeleted = isUnrecovered()
@@ -390,7 +391,7 @@ final class LogState {
                         .anyMatch(name -> name.endsWith(SegmentFiles.LOG + SegmentFiles.DELETED));
         if (wereDeleted) {
             shard.requestCheckpoint(partition);
-        } else if (syncs.syncedEndOffset() > logStartOffset) {
+        } else {
             startBeforeLoss = orderedStartOffset();
         }
     }

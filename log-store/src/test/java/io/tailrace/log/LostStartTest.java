@@ -10,6 +10,7 @@ import java.util.Random;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -33,7 +34,6 @@ class LostStartTest {
             Logs.append(log, Batches.of(100 * i, "v"));
             Logs.commit(shard);
         }
-        restart(false);
     }
 
     private void restart(boolean crashes, String... removed) {
@@ -53,6 +53,7 @@ class LostStartTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void remembersRemovedSegmentsUntilItsStartIsMoved(boolean crashes) {
+        restart(false);
         restart(crashes, "00000000000000000000.log", "00000000000000000001.log");
         assertThat(log.logStartOffset()).isEqualTo(2);
         assertThat(log.orderedStartOffset()).isZero();
@@ -64,9 +65,32 @@ class LostStartTest {
         assertThat(log.orderedStartOffset()).isEqualTo(3);
     }
 
+    @Test
+    void noticesRemovedSegmentsThatNoCheckpointCovers() {
+        restart(true, "00000000000000000000.log", "00000000000000000001.log");
+
+        assertThat(log.hasLostStart()).isTrue();
+        assertThat(log.orderedStartOffset()).isZero();
+    }
+
+    @Test
+    void noticesRemovedSegmentsIfTheCheckpointIsGoneToo() {
+        shard.close();
+        disk.list(DATA).stream()
+                .filter(name -> name.endsWith(".checkpoint"))
+                .forEach(name -> disk.delete(DATA.resolve(name)));
+        disk.delete(DATA.resolve("t-0").resolve("00000000000000000000.log"));
+
+        log = Logs.open(disk, DATA, CONFIG).partition(PARTITION).orElseThrow();
+
+        assertThat(log.logStartOffset()).isEqualTo(1);
+        assertThat(log.orderedStartOffset()).isZero();
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void retentionLosesNothingEvenIfNoCheckpointHasItsStart(boolean crashes) {
+        restart(false);
         assertThat(log.deleteOldSegments(1_150, 5)).isEqualTo(2);
 
         restart(crashes);
