@@ -48,6 +48,8 @@ public final class BenchPage {
         PAIRED_TITLES.put("read_calls", "read calls for a record");
         PAIRED_TITLES.put("write_calls", "write calls for a record");
         PAIRED_TITLES.put("disk_operations", "disk operations for a record");
+        PAIRED_TITLES.put("device_bytes", "device bytes for a byte of a replica");
+        PAIRED_TITLES.put("idle_cpu", "idle CPU, %");
 
         addRate("produce.stock.1k.", "produce 1 KB, 12 partitions");
         addRate("produce.1k.", "produce 1 KB, neither syncs");
@@ -93,7 +95,7 @@ public final class BenchPage {
         lines.add(
                 "Medians of the rounds with their 95 % interval; with fewer than six rounds, the lowest and highest value.");
         lines.add(
-                "A ratio is the median of the ratios of each round. Unless a row says otherwise, Tailrace syncs a record to disk");
+                "A ratio is the median of the ratios of each round. Unless a row or side says otherwise, Tailrace syncs a record to disk");
         lines.add("before it acknowledges it, and Apache Kafka does not.");
         tables(comparison.rows()).forEach((heading, rows) -> {
             lines.addAll(List.of("", "## " + heading, "", "    " + command, ""));

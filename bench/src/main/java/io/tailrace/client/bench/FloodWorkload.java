@@ -76,7 +76,7 @@ record FloodWorkload(long turnMs) implements Workload {
             this.target = target;
             this.topic = topic;
             this.turnMs = turnMs;
-            this.usage = new UsageMeter(target, Suite.FLOOD);
+            this.usage = new UsageMeter(target, Suite.FLOOD, (long) RECORD_BYTES * target.replicas());
             this.admin = Clients.admin(target);
             new Random(7).nextBytes(value);
             for (int i = 0; i < PRODUCERS; i++) {

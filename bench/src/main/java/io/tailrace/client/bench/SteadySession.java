@@ -55,8 +55,8 @@ final class SteadySession implements Workload.Session {
         this.workload = workload;
         this.load = workload.load();
         this.target = target;
-        this.usage = new UsageMeter(target, workload.name());
         int replicas = workload.replicas() == SteadyWorkload.ALL_NODES ? target.replicas() : workload.replicas();
+        this.usage = new UsageMeter(target, workload.name(), (long) load.recordBytes() * replicas);
         this.topic = Clients.createTopic(target, load.partitions(), replicas, workload.topic());
         this.backlog = workload.backlogMb() == 0 ? null : Backlog.write(target, workload.backlogMb());
         cleanup.add(() -> Clients.deleteTopic(target, topic));

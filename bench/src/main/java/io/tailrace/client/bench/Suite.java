@@ -49,6 +49,7 @@ public final class Suite {
     private static final Load SERVICES = new Load(40, 1, 100, 500, true, 5);
     private static final Load FANOUT = new Load(1, 10, 12, 1000, true, 5);
     private static final Load QUIET = new Load(6, 1, 3, 500, true, 0);
+    private static final Load BYTES = new Load(1, 1, 24, 1000, true, 5);
 
     private Suite() {}
 
@@ -173,6 +174,8 @@ public final class Suite {
         all.put("replay", () -> paired("replay", QUIET, 500 * scale, Map.of(), (int) Math.ceil(300 * scale)));
         int segmentBytes = (int) Math.clamp(16 * scale, 1, 1024) << 20;
         all.put(RETENTION, () -> paired(RETENTION, BULK, 40_000 * scale, retention(segmentBytes), 0));
+        all.put("bytes.5", () -> bytes(5, scale));
+        all.put("bytes.25", () -> bytes(25, scale));
         all.put(FLOOD, () -> new FloodWorkload((long) (5_000 * scale)));
         all.put("memory", MemoryWorkload::new);
         return all;
@@ -180,6 +183,12 @@ public final class Suite {
 
     private static Workload paired(String name, Load load, double ratePerS, Map<String, String> topic, int backlogMb) {
         return new SteadyWorkload(name, load, Pace.paired(ratePerS), SteadyWorkload.ALL_NODES, topic, backlogMb);
+    }
+
+    /** Its turns are long, because the sync at the end of each writes partial pages and metadata for every file. */
+    private static Workload bytes(int mbPerS, double scale) {
+        Pace pace = new Pace(Math.max(1, mbPerS * 1e6 / BYTES.recordBytes() * scale), 0, 5, 6, 2);
+        return new SteadyWorkload("bytes." + mbPerS, BYTES, pace, SteadyWorkload.ALL_NODES, Map.of(), 0);
     }
 
     private static Workload latency(String name, int leadInS, double scale, int replicas, Map<String, String> topic) {

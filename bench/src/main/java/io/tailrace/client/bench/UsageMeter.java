@@ -7,12 +7,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Measures a broker's CPU time, system calls and disk operations per record. It measures nothing if the broker's
- * process ids are unknown.
+ * Measures a broker's CPU time, system calls and disk usage per record, and the idle time of its cores. It measures
+ * nothing if the broker's process ids are unknown.
  *
  * <p>The broker's own threads are counted over the whole round, which includes work that it defers until another broker
  * is being loaded. Kernel threads and disks are shared, so they are counted only while this broker is loaded. That
@@ -22,14 +23,20 @@ import java.util.Set;
 final class UsageMeter {
 
     private static final Path DISK_STATS = Path.of("/proc/diskstats");
+    private static final Path CPU_STATS = Path.of("/proc/stat");
+    /** The unit of {@code /proc/diskstats}, whatever the sector size of the device is. */
+    private static final int SECTOR_BYTES = 512;
 
     private final Target target;
     private final String prefix;
+    private final long bytesPerRecord;
     private final boolean isMeasurable;
     private final Set<String> devices = new HashSet<>();
+    private final Set<Integer> cores = new HashSet<>();
     private ThreadCounters roundStart;
     private OptionalLong kernelNs = OptionalLong.empty();
-    private OptionalLong diskOperations = OptionalLong.empty();
+    private Optional<DiskCounts> disks = Optional.empty();
+    private double idlePercent;
     private long totalCpuNs;
     private long totalRecords;
 
@@ -38,14 +45,29 @@ final class UsageMeter {
         void run() throws Exception;
     }
 
-    /** @param prefix the text with which the names of all reported measures begin */
-    UsageMeter(Target target, String prefix) throws IOException {
+    /** The completed reads and writes of block devices, and the bytes of the writes. */
+    record DiskCounts(long operations, long writtenBytes) {
+
+        private DiskCounts plus(int factor, DiskCounts other) {
+            return new DiskCounts(operations + factor * other.operations, writtenBytes + factor * other.writtenBytes);
+        }
+    }
+
+    /**
+     * @param prefix the text with which the names of all reported measures begin
+     * @param bytesPerRecord the size of a record's value, times the number of its replicas
+     */
+    UsageMeter(Target target, String prefix, long bytesPerRecord) throws IOException {
         this.target = target;
         this.prefix = prefix;
+        this.bytesPerRecord = bytesPerRecord;
         this.isMeasurable = !target.pids().isEmpty() && Files.isReadable(Path.of("/proc/self/schedstat"));
         if (isMeasurable) {
             for (Path folder : target.folders()) {
                 devices.add(majorAndMinor((Long) Files.getAttribute(folder, "unix:dev")));
+            }
+            for (long pid : target.pids()) {
+                cores.addAll(Cores.allowed(pid));
             }
         }
         this.roundStart = threads();
@@ -57,15 +79,16 @@ final class UsageMeter {
 
     void measure(Turn turn) throws Exception {
         ThreadCounters kernel = ThreadCounters.ofKernel();
-        OptionalLong operations = diskOperations();
+        Optional<DiskCounts> disksBefore = diskCounts(lines(DISK_STATS), devices);
+        List<String> cpuBefore = lines(CPU_STATS);
         turn.run();
+        // The idle time ends before the sync, because no client waits for that.
+        idlePercent = Cores.idlePercent(cpuBefore, lines(CPU_STATS), cores);
         QuietDisk.sync();
         if (!kernel.threads().isEmpty()) {
             kernelNs = OptionalLong.of(ThreadCounters.ofKernel().since(kernel).cpuNs());
         }
-        if (operations.isPresent()) {
-            diskOperations = OptionalLong.of(diskOperations().orElseThrow() - operations.getAsLong());
-        }
+        disks = diskCounts(lines(DISK_STATS), devices).map(after -> after.plus(-1, disksBefore.orElseThrow()));
     }
 
     /**
@@ -94,8 +117,11 @@ final class UsageMeter {
             measures.add(new Measure(prefix + ".read_calls", used.reads() * each, "1/rec"));
             measures.add(new Measure(prefix + ".write_calls", used.writes() * each, "1/rec"));
         }
-        diskOperations.ifPresent(
-                count -> measures.add(new Measure(prefix + ".disk_operations", count * each, "1/rec")));
+        disks.ifPresent(disk -> {
+            measures.add(new Measure(prefix + ".disk_operations", disk.operations() * each, "1/rec"));
+            measures.add(new Measure(prefix + ".device_bytes", disk.writtenBytes() * each / bytesPerRecord, "B/B"));
+        });
+        measures.add(new Measure(prefix + ".idle_cpu", idlePercent, "%"));
         return measures;
     }
 
@@ -109,22 +135,22 @@ final class UsageMeter {
                 : List.of();
     }
 
-    private OptionalLong diskOperations() throws IOException {
-        return devices.isEmpty() || !Files.isReadable(DISK_STATS)
-                ? OptionalLong.empty()
-                : diskOperations(Files.readAllLines(DISK_STATS), devices);
+    private static List<String> lines(Path file) throws IOException {
+        return Files.isReadable(file) ? Files.readAllLines(file) : List.of();
     }
 
     /**
-     * Sums the completed reads and writes of the given devices in the lines of {@code /proc/diskstats}. Returns empty
-     * if none of the devices is listed there.
+     * Sums the counters of the given devices in the lines of {@code /proc/diskstats}. Returns empty if none of the
+     * devices is listed there.
      */
-    static OptionalLong diskOperations(List<String> diskStats, Set<String> devices) {
+    static Optional<DiskCounts> diskCounts(List<String> diskStats, Set<String> devices) {
         return diskStats.stream()
                 .map(line -> line.strip().split(" +"))
                 .filter(fields -> devices.contains(fields[0] + ":" + fields[1]))
-                .mapToLong(fields -> Long.parseLong(fields[3]) + Long.parseLong(fields[7]))
-                .reduce(Long::sum);
+                .map(fields -> new DiskCounts(
+                        Long.parseLong(fields[3]) + Long.parseLong(fields[7]),
+                        Long.parseLong(fields[9]) * SECTOR_BYTES))
+                .reduce((sum, next) -> sum.plus(1, next));
     }
 
     /** Formats a Linux device number as {@code major:minor}, decoding it as major(3) and minor(3) do. */

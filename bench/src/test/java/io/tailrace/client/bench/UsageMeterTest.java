@@ -49,14 +49,26 @@ class UsageMeterTest {
     }
 
     @Test
-    void sumsTheOperationsOfTheGivenDevices() {
+    void sumsTheOperationsAndWrittenBytesOfTheGivenDevices() {
         List<String> stats = List.of(
                 "   7       0 loop0 10 1 80 1 200 1 1600 1 0 1 1",
                 " 259     300 nvme0n1p3 3 1 24 1 4000 1 9 1 0 1 1",
                 " 254       0 vda 50000 1 1 1 50000 1 1 1 0 1 1");
         assertThat(UsageMeter.majorAndMinor(0x11032c)).isEqualTo("259:300");
-        assertThat(UsageMeter.diskOperations(stats, Set.of("7:0", "259:300"))).hasValue(4213);
-        assertThat(UsageMeter.diskOperations(stats, Set.of("0:25"))).isEmpty();
+        assertThat(UsageMeter.diskCounts(stats, Set.of("7:0", "259:300")))
+                .hasValue(new UsageMeter.DiskCounts(4213, 1609 * 512));
+        assertThat(UsageMeter.diskCounts(stats, Set.of("0:25"))).isEmpty();
+    }
+
+    @Test
+    void countsIdleTimeAndIoWaitOfTheGivenCores() {
+        List<String> before =
+                List.of("cpu  9 9 9 9 9 9 9 9 9 9", "cpu1 1 1 1 1 1 1 1 1 1 1", "cpu10 0 0 0 0 0 0 0 0 0 0");
+        List<String> after = List.of(
+                "cpu  900 9 9 9 9 9 9 9 9 9", "cpu1 41 1 21 21 11 1 6 6 31 1", "cpu10 0 0 0 100 0 0 0 0 0 0", "intr 1");
+        assertThat(Cores.idlePercent(before, after, Set.of(1))).isEqualTo(30);
+        assertThat(Cores.idlePercent(before, after, Set.of(1, 10))).isEqualTo(65);
+        assertThat(Cores.idlePercent(before, before, Set.of(1))).isZero();
     }
 
     @Test

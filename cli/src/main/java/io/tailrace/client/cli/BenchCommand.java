@@ -57,9 +57,9 @@ public final class BenchCommand {
                 Option.of(
                         "--peer",
                         "[NAME=]BUILD",
-                        "start this build too; may be repeated: '" + OwnBrokers.KAFKA + "' (the default), a folder with"
-                                + " Tailrace or Apache Kafka, a tailrace.jar with its libraries beside it, a class path,"
-                                + " or 'none'"),
+                        "start this build too; may be repeated: 'kafka' (the default), 'kafka-durable[:FOLDER]' (a Kafka that"
+                                + " syncs each append and uses TLS between nodes), a folder with Tailrace or Apache Kafka, a"
+                                + " tailrace.jar with its libraries beside it, a class path, or 'none'"),
                 Option.of("--nodes", "N", "the nodes of each started build: 1 (the default) or 3"),
                 Option.of(
                         "--delay",
@@ -103,11 +103,11 @@ public final class BenchCommand {
                 Option.of(
                         "--rounds",
                         "N",
-                        "the measured rounds of each workload (default: 40 of paired workloads, 12 of flood, 3 of others)"),
+                        "the measured rounds of each workload (default: 40 of paired workloads, 12 of flood, 6 of bytes, 3 of others)"),
                 Option.of(
                         "--warm",
                         "N",
-                        "the warm-up rounds of each paired workload (default: 30; 6 of flood). Before other workloads"
+                        "the warm-up rounds of each paired workload (default: 30; 6 of flood, 2 of bytes). Before other workloads"
                                 + " they end when one costs as much as the last (default: at most 5; 1 on running brokers)"),
                 Option.of(
                         "--disturbed",

@@ -63,6 +63,7 @@ class BenchIT {
                         "produce 1 KB, 12 partitions: records a second \\| [0-9,.]+ \\| [0-9,.]+ \\| [0-9.]+ \\|")
                 .contains("## quiet\n\n    bin/tailrace bench --peer", "| fewest in-sync replicas | 1 | 1 | 1.00 |")
                 .containsPattern("CPU for a record, without JIT, µs \\| [0-9,.]+ \\| [0-9,.]+ \\| [0-9.]+ \\|")
+                .containsPattern("idle CPU, % \\| [0-9.]+ \\| [0-9.]+ \\|")
                 .containsPattern("resident memory after all this, MiB \\| [0-9]+ \\| [0-9]+ \\|");
         try (Stream<Path> left = Files.list(data)) {
             assertThat(left).isEmpty();

@@ -29,13 +29,19 @@ sealed interface Build permits TailraceNode, KafkaNode {
     /**
      * Finds the broker distribution that the user has named.
      *
-     * @param location {@code kafka}, a folder with Tailrace or Apache Kafka, a {@code tailrace.jar}, or a class path
+     * @param location {@code kafka}, {@code kafka-durable[:FOLDER]}, a folder with Tailrace or Apache Kafka, a {@code tailrace.jar}, or a class path
      * @throws IllegalArgumentException if the location has neither Tailrace nor Apache Kafka
      */
     static Build find(String location, PrintStream err) throws IOException, InterruptedException {
-        if (location.equals(OwnBrokers.KAFKA)) {
+        boolean isDurable = location.equals(OwnBrokers.DURABLE_KAFKA);
+        if (isDurable || location.equals(OwnBrokers.KAFKA)) {
             Path jars = KafkaJars.fetched(TailraceNode.ourHome(), err);
-            return KafkaNode.in(jars).orElseThrow(() -> new IOException("no Apache Kafka is in " + jars));
+            return KafkaNode.in(jars, isDurable).orElseThrow(() -> new IOException("no Apache Kafka is in " + jars));
+        }
+        if (location.startsWith(OwnBrokers.DURABLE_KAFKA + ":")) {
+            Path folder = Path.of(location.substring(location.indexOf(':') + 1)).toAbsolutePath();
+            return KafkaNode.in(folder, true)
+                    .orElseThrow(() -> new IllegalArgumentException("there is no Apache Kafka in " + folder));
         }
         if (location.contains(File.pathSeparator) || !Files.isDirectory(Path.of(location))) {
             return TailraceNode.of(location);
@@ -49,7 +55,7 @@ sealed interface Build permits TailraceNode, KafkaNode {
         if (Files.exists(folder.resolve("bin/tailrace"))) {
             throw new IllegalArgumentException(folder + " is not built; run its bin/tailrace version once");
         }
-        return KafkaNode.in(Files.isDirectory(folder.resolve("libs")) ? folder.resolve("libs") : folder)
+        return KafkaNode.in(folder, false)
                 .orElseThrow(() -> new IllegalArgumentException("there is no Tailrace or Apache Kafka in " + folder));
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.bench.local;
 
+import io.tailrace.client.bench.Cores;
 import io.tailrace.client.bench.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,7 +10,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /**
  * Pins the brokers and the load generator to separate cores with {@code taskset} (Linux), so that they do not compete.
@@ -21,7 +21,6 @@ import java.util.stream.IntStream;
 public record CoreSplit(String brokers, String load, String description) {
 
     private static final Path STATUS = Path.of("/proc/self/status");
-    private static final String ALLOWED = "Cpus_allowed_list:";
 
     /**
      * Divides the cores that this process may use between the brokers and the load generator.
@@ -35,12 +34,7 @@ public record CoreSplit(String brokers, String load, String description) {
         if (!Files.isReadable(STATUS) || !Programs.exists("taskset")) {
             return none("no CPU pinning, as taskset is not available");
         }
-        String allowed = Files.readAllLines(STATUS).stream()
-                .filter(line -> line.startsWith(ALLOWED))
-                .findFirst()
-                .orElse(ALLOWED + "0")
-                .substring(ALLOWED.length());
-        return of(wanted, cores(allowed));
+        return of(wanted, Cores.allowed(ProcessHandle.current().pid()));
     }
 
     static CoreSplit of(String wanted, Set<Integer> allowed) {
@@ -49,7 +43,7 @@ public record CoreSplit(String brokers, String load, String description) {
         }
         Set<Integer> brokers = wanted.isEmpty()
                 ? allowed.stream().limit(allowed.size() / 2).collect(Collectors.toCollection(TreeSet::new))
-                : cores(wanted);
+                : Cores.parse(wanted);
         Set<Integer> load = new TreeSet<>(allowed);
         load.removeAll(brokers);
         if (!allowed.containsAll(brokers) || load.isEmpty()) {
@@ -64,22 +58,6 @@ public record CoreSplit(String brokers, String load, String description) {
 
     private static CoreSplit none(String reason) {
         return new CoreSplit("", "", reason);
-    }
-
-    /** Parses a list of CPU cores such as {@code 0,2-3}. */
-    private static Set<Integer> cores(String list) {
-        Set<Integer> cores = new TreeSet<>();
-        try {
-            for (String part : list.strip().split(",", -1)) {
-                int dash = part.indexOf('-');
-                int first = Integer.parseInt(dash < 0 ? part : part.substring(0, dash));
-                int last = dash < 0 ? first : Integer.parseInt(part.substring(dash + 1));
-                IntStream.rangeClosed(first, last).forEach(cores::add);
-            }
-        } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("not a list of cores such as 0,2-3: " + list, e);
-        }
-        return cores;
     }
 
     private static String list(Set<Integer> cores) {

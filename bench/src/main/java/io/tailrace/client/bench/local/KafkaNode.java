@@ -18,14 +18,14 @@ import java.util.stream.Stream;
  *
  * @param jars the directory with its jars
  * @param version Kafka's version
+ * @param isDurable true if it promises what Tailrace does: it syncs each append, and uses TLS between nodes
  */
-record KafkaNode(Path jars, String version) implements Build {
+record KafkaNode(Path jars, String version, boolean isDurable) implements Build {
 
     private static final String SETTINGS =
             """
             process.roles=broker,controller
             controller.listener.names=CONTROLLER
-            listener.security.protocol.map=CONTROLLER:PLAINTEXT,PEERS:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL
             num.network.threads=3
             num.io.threads=8
             socket.send.buffer.bytes=102400
@@ -48,29 +48,43 @@ record KafkaNode(Path jars, String version) implements Build {
             "-Dlog4j2.loggerContextFactory=org.apache.logging.log4j.simple.SimpleLoggerContextFactory",
             "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn");
 
-    /** Returns the Apache Kafka distribution whose jars are in the directory, or empty if it has no server jar. */
-    static Optional<KafkaNode> in(Path jars) throws IOException {
-        try (Stream<Path> files = Files.list(jars)) {
+    /** Returns the Apache Kafka distribution whose jars are in the folder or its {@code libs}, or empty if there is none. */
+    static Optional<KafkaNode> in(Path folder, boolean isDurable) throws IOException {
+        Path jars = Files.isDirectory(folder.resolve("libs")) ? folder.resolve("libs") : folder;
+        try (Stream<Path> files = Files.isDirectory(jars) ? Files.list(jars) : Stream.empty()) {
             return files.map(file -> file.getFileName().toString())
                     .filter(name -> name.matches("kafka-server-[0-9].*\\.jar"))
                     .findFirst()
-                    .map(name -> new KafkaNode(jars, name.substring("kafka-server-".length(), name.lastIndexOf('.'))));
+                    .map(name -> name.substring("kafka-server-".length(), name.lastIndexOf('.')))
+                    .map(version -> new KafkaNode(jars, version, isDurable));
         }
     }
 
     @Override
     public String defaultName() {
-        return "Apache Kafka " + version;
+        return (isDurable ? "durable Kafka " : "Apache Kafka ") + version;
     }
 
     @Override
     public String description() {
-        return "version " + version + ", with the settings and JVM flags of its distribution";
+        return "version " + version + ", with the settings and JVM flags of its distribution"
+                + (isDurable ? ", but it syncs each append and uses TLS between nodes" : "");
     }
 
     @Override
     public String prepare(Path folder, Layout layout, int id, Map<String, String> settings, CoreSplit cores)
             throws IOException, InterruptedException {
+        try (OutputStream out = Files.newOutputStream(folder.resolve(SETTINGS_FILE))) {
+            properties(layout, id, settings).store(out, null);
+        }
+        format(folder);
+        return StartScript.of(
+                folder,
+                "cp -R " + FORMATTED + " data",
+                Stream.concat(cores.prefix().stream(), command().stream()).toList());
+    }
+
+    Properties properties(Layout layout, int id, Map<String, String> settings) throws IOException {
         String listeners = layout.listeners(id);
         String advertised = listeners;
         if (layout.isCluster()) {
@@ -90,15 +104,18 @@ record KafkaNode(Path jars, String version) implements Build {
             // Without this setting, Kafka does not apply retention during its first 30 s.
             all.setProperty("log.initial.task.delay.ms", "0");
         }
-        settings.forEach(all::setProperty);
-        try (OutputStream out = Files.newOutputStream(folder.resolve(SETTINGS_FILE))) {
-            all.store(out, null);
+        if (isDurable) {
+            // This is the default of flush.messages for all topics, including the internal ones.
+            all.setProperty("log.flush.interval.messages", "1");
+            // Tailrace's nodes use this cipher. The JDK's default, AES-256, would cost Kafka more.
+            all.setProperty("listener.name.peers.ssl.cipher.suites", "TLS_AES_128_GCM_SHA256");
         }
-        format(folder);
-        return StartScript.of(
-                folder,
-                "cp -R " + FORMATTED + " data",
-                Stream.concat(cores.prefix().stream(), command().stream()).toList());
+        String peers = isDurable && layout.isCluster() ? "SSL" : "PLAINTEXT";
+        all.setProperty(
+                "listener.security.protocol.map",
+                "CONTROLLER:" + peers + ",PEERS:" + peers + ",PLAINTEXT:PLAINTEXT,SSL:SSL");
+        settings.forEach(all::setProperty);
+        return all;
     }
 
     /**

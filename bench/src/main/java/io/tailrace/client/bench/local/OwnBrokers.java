@@ -38,6 +38,9 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
     /** The value of {@code --peer} that selects the Apache Kafka release which Maven downloads. */
     public static final String KAFKA = "kafka";
 
+    /** The value of {@code --peer} for a Kafka that syncs each append, and uses TLS between nodes. */
+    static final String DURABLE_KAFKA = "kafka-durable";
+
     static final String RETENTION_INTERVAL = "log.retention.check.interval.ms";
 
     private static final String PASSWORD = "bench-only";
@@ -158,7 +161,9 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
             nodeSettings.put(RETENTION_INTERVAL, "1000");
         }
         if (choice.tls()) {
-            createCertificate();
+            nodeSettings.putAll(certificate("keystore"));
+            clientSettings.putAll(certificate("truststore"));
+            clientSettings.put("security.protocol", "SSL");
         }
         facts.put("machine", MachineFacts.machine());
         facts.put("cores", choice.cores().description());
@@ -182,19 +187,22 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         choice.cores().pinLoad();
     }
 
-    /** Creates one self-signed certificate, which all nodes present and all clients trust. */
-    private void createCertificate() throws IOException, InterruptedException {
+    /**
+     * Returns the settings for a {@code keystore} or {@code truststore} with the one self-signed certificate of this
+     * run. The first call creates it.
+     */
+    private Map<String, String> certificate(String kind) throws IOException, InterruptedException {
         String store = folder.resolve("tls.p12").toString();
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(), "-genkeypair"));
-        command.addAll(List.of("-keyalg", "EC", "-dname", "CN=localhost", "-ext", "SAN=dns:localhost"));
-        command.addAll(List.of("-keystore", store, "-storetype", "PKCS12", "-storepass", PASSWORD));
-        Programs.run(command.toArray(String[]::new));
-        Map.of("type", "PKCS12", "location", store, "password", PASSWORD).forEach((key, value) -> {
-            nodeSettings.put("ssl.keystore." + key, value);
-            clientSettings.put("ssl.truststore." + key, value);
-        });
-        clientSettings.put("security.protocol", "SSL");
+        if (!Files.exists(Path.of(store))) {
+            List<String> command = new ArrayList<>(List.of(
+                    Path.of(System.getProperty("java.home"), "bin", "keytool").toString(), "-genkeypair"));
+            String names = "SAN=dns:localhost,ip:" + Layout.HOST + ",ip:" + Layout.RELAY_HOST;
+            command.addAll(List.of("-keyalg", "EC", "-dname", "CN=localhost", "-ext", names));
+            command.addAll(List.of("-keystore", store, "-storetype", "PKCS12", "-storepass", PASSWORD));
+            Programs.run(command.toArray(String[]::new));
+        }
+        String prefix = "ssl." + kind;
+        return Map.of(prefix + ".type", "PKCS12", prefix + ".location", store, prefix + ".password", PASSWORD);
     }
 
     private Layout addSide(String wantedName, Build build, String peerHost) throws IOException, InterruptedException {
@@ -203,6 +211,9 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         Map<String, String> settings = new LinkedHashMap<>(nodeSettings);
         if (build instanceof TailraceNode) {
             settings.putAll(choice.options());
+        } else if (build instanceof KafkaNode kafka && kafka.isDurable() && layout.isCluster()) {
+            settings.putAll(certificate("keystore"));
+            settings.putAll(certificate("truststore"));
         }
         List<Node> nodes = new ArrayList<>();
         for (int id : layout.ids()) {
