@@ -32,5 +32,7 @@
   <!-- That a machine has no network card, or names no DNS server. Both will do. -->
   <logger name="io.netty.util.internal.MacAddressUtil" level="ERROR"/>
   <logger name="io.netty.resolver.dns" level="ERROR"/>
+  <!-- At DEBUG the signer logs the session token. -->
+  <logger name="software.amazon.awssdk" level="WARN"/>
   <logger name="io.smallrye.config" level="WARN"/>
 </configuration>

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -16,10 +17,37 @@ import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import javax.xml.stream.XMLStreamException;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.AwsCredentials;
+import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
+import software.amazon.awssdk.auth.credentials.InstanceProfileCredentialsProvider;
+import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
+import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.exception.SdkServiceException;
+import software.amazon.awssdk.http.AbortableInputStream;
+import software.amazon.awssdk.http.ExecutableHttpRequest;
+import software.amazon.awssdk.http.HttpExecuteRequest;
+import software.amazon.awssdk.http.HttpExecuteResponse;
+import software.amazon.awssdk.http.SdkHttpClient;
+import software.amazon.awssdk.http.SdkHttpResponse;
+import software.amazon.awssdk.profiles.ProfileFile;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.services.sts.StsClient;
+import software.amazon.awssdk.services.sts.model.Credentials;
+import software.amazon.awssdk.thirdparty.jackson.core.JsonProcessingException;
 
-/** Gets temporary credentials for a role: by a web identity, from a container's agent, or from an EC2 instance. Reads AWS's own variables. */
+/**
+ * Gets temporary credentials for a role: by a web identity, from a container's agent, or from an EC2 instance. Reads AWS's own variables.
+ * The SDK is given every address and an explicit profile, so that it neither searches its default chain nor reads {@code ~/.aws}.
+ */
 public final class AwsRole {
 
     /** One request, with a deadline. Blocks. */
@@ -80,16 +108,28 @@ public final class AwsRole {
     }
 
     /** Fetches temporary credentials. Token files are read on each call, because the platform rotates them. */
-    Lease lease(Http http) throws IOException {
+    Lease lease(Http http, Deadlines deadlines, long timeoutMs) throws IOException {
         try {
             return switch (kind) {
                 case WEB_IDENTITY -> ofWebIdentity(http);
                 case CONTAINER -> ofContainer(http);
-                case INSTANCE -> ofInstance(http);
+                case INSTANCE -> ofInstance(deadlines, timeoutMs);
             };
-        } catch (IOException | IllegalArgumentException failed) {
-            throw new IOException("no credentials for " + this + ": " + Deadlines.reason(failed), failed);
+        } catch (IOException | RuntimeException failed) {
+            throw new IOException("no credentials for " + this + ": " + reason(failed), failed);
         }
+    }
+
+    /** Finds the cause in the SDK's general messages. Those of parsers are left out, because they may quote secrets. */
+    private static String reason(Throwable failure) {
+        Throwable cause = failure.getCause();
+        return switch (failure) {
+            case SdkServiceException it -> "the service returned " + it.statusCode() + " " + it.getMessage();
+            case XMLStreamException it -> "the response is not XML";
+            case JsonProcessingException it -> "the response is not JSON";
+            case RuntimeException it when cause != null -> reason(cause);
+            default -> Deadlines.reason(failure);
+        };
     }
 
     private Lease ofWebIdentity(Http http) throws IOException {
@@ -98,19 +138,65 @@ public final class AwsRole {
                 .or(() -> variable("AWS_ENDPOINT_URL"))
                 .orElse("https://sts." + where + ".amazonaws.com" + (where.startsWith("cn-") ? ".cn" : ""));
         String role = variable("AWS_ROLE_ARN").orElseThrow(() -> new IOException("AWS_ROLE_ARN is not set"));
-        String form = "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn=" + S3Signature.encode(role)
-                + "&RoleSessionName="
-                + S3Signature.encode(variable("AWS_ROLE_SESSION_NAME").orElse("tailrace"))
-                + "&WebIdentityToken="
-                + S3Signature.encode(read(variable(TOKEN_FILE).orElseThrow()));
-        Map<String, String> headers = Map.of("content-type", "application/x-www-form-urlencoded");
-        Map<String, List<String>> xml =
-                ask(http, HttpMethod.POST, at(server, "/"), headers, form).elements();
-        return lease(name -> String.join("", xml.getOrDefault(name, List.of())).strip(), "SessionToken");
+        String session = variable("AWS_ROLE_SESSION_NAME").orElse("tailrace");
+        String token = read(variable(TOKEN_FILE).orElseThrow());
+        try (StsClient sts = StsClient.builder()
+                .httpClient(new StsTransport(http))
+                .endpointOverride(httpAddress(server))
+                .region(Region.of(where))
+                .credentialsProvider(AnonymousCredentialsProvider.create())
+                .defaultsMode(DefaultsMode.STANDARD)
+                .fipsEnabled(false)
+                .dualstackEnabled(false)
+                .overrideConfiguration(
+                        it -> it.defaultProfileFile(profile("")).retryStrategy(AwsRetryStrategy.doNotRetry()))
+                .build()) {
+            Credentials issued = sts.assumeRoleWithWebIdentity(
+                            it -> it.roleArn(role).roleSessionName(session).webIdentityToken(token))
+                    .credentials();
+            if (issued == null) {
+                throw new IOException("the response has no key");
+            }
+            return lease(issued.accessKeyId(), issued.secretAccessKey(), issued.sessionToken(), issued.expiration());
+        }
     }
 
+    /** Sends the SDK's requests with the store's client, which has the JVM's proxy, the timeout and a bound on responses. */
+    private record StsTransport(Http http) implements SdkHttpClient {
+
+        @Override
+        public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
+            return new ExecutableHttpRequest() {
+                @Override
+                public HttpExecuteResponse call() throws IOException {
+                    byte[] form = request.contentStreamProvider()
+                            .orElseThrow()
+                            .newStream()
+                            .readAllBytes();
+                    Map<String, String> headers = Map.of("content-type", "application/x-www-form-urlencoded");
+                    S3Response response = ask(
+                            http, HttpMethod.POST, request.httpRequest().getUri(), headers, new String(form, UTF_8));
+                    return HttpExecuteResponse.builder()
+                            .response(SdkHttpResponse.builder()
+                                    .statusCode(response.status())
+                                    .build())
+                            .responseBody(AbortableInputStream.create(
+                                    new ByteArrayInputStream(response.body().getBytes())))
+                            .build();
+                }
+
+                @Override
+                public void abort() {}
+            };
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    /** The SDK's provider is not used: it rejects a token file that ends with a line break, and prefers the variable to the file. */
     private Lease ofContainer(Http http) throws IOException {
-        URI uri = URI.create(variable(RELATIVE_URI)
+        URI uri = httpAddress(variable(RELATIVE_URI)
                 .map(path -> "http://169.254.170.2" + path)
                 .or(() -> variable(FULL_URI))
                 .orElseThrow());
@@ -131,25 +217,53 @@ public final class AwsRole {
     }
 
     /** Fetches the credentials of the EC2 instance's role, with version 2 of the metadata service. */
-    private Lease ofInstance(Http http) throws IOException {
-        String server = variable("AWS_EC2_METADATA_SERVICE_ENDPOINT").orElse("http://169.254.169.254");
-        Map<String, String> lifetime = Map.of("x-aws-ec2-metadata-token-ttl-seconds", "300");
-        String token = text(ask(http, HttpMethod.PUT, at(server, "/latest/api/token"), lifetime, ""));
-        Map<String, String> session = Map.of("x-aws-ec2-metadata-token", token);
-        String roles = "/latest/meta-data/iam/security-credentials/";
-        String role = text(ask(http, HttpMethod.GET, at(server, roles), session, ""));
-        return ofJson(ask(http, HttpMethod.GET, at(server, roles + role), session, ""));
+    @SuppressWarnings("UnusedException") // the cause is dropped, because its message may quote the secrets
+    private Lease ofInstance(Deadlines deadlines, long timeoutMs) throws IOException {
+        URI server = httpAddress(variable("AWS_EC2_METADATA_SERVICE_ENDPOINT")
+                .orElse("http://169.254.169.254")
+                .replaceFirst("/$", ""));
+        ProfileFile profile =
+                profile("ec2_metadata_v1_disabled = true\nmetadata_service_timeout = " + (timeoutMs / 1_000 + 10));
+        Supplier<AwsCredentials> fetch = () -> {
+            try (var provider = InstanceProfileCredentialsProvider.builder()
+                    .endpoint(server.toString())
+                    .profileFile(profile)
+                    .profileName("default")
+                    .build()) {
+                return provider.resolveCredentials();
+            } catch (SdkException failed) {
+                throw new CompletionException(new IOException(server.getHost() + ": " + reason(failed)));
+            }
+        };
+        // The provider blocks in a socket of its own, which closing the store cannot end. Its timeout only ends an
+        // abandoned thread.
+        AwsCredentials issued = deadlines.await(
+                CompletableFuture.supplyAsync(fetch, Thread::startVirtualThread), timeoutMs, server.getHost());
+        String token = issued instanceof AwsSessionCredentials it ? it.sessionToken() : "";
+        return lease(
+                issued.accessKeyId(),
+                issued.secretAccessKey(),
+                token,
+                issued.expirationTime().orElse(null));
     }
 
-    private static URI at(String server, String path) {
-        return URI.create(server.replaceFirst("/$", "") + path);
+    private static ProfileFile profile(String settings) {
+        return ProfileFile.builder()
+                .type(ProfileFile.Type.CONFIGURATION)
+                .content("[default]\n" + settings)
+                .build();
+    }
+
+    private static URI httpAddress(String text) throws IOException {
+        URI uri = URI.create(text);
+        if (uri.getHost() == null || !List.of("http", "https").contains(String.valueOf(uri.getScheme()))) {
+            throw new IOException(uri + " is not an HTTP address");
+        }
+        return uri;
     }
 
     private static S3Response ask(Http http, HttpMethod method, URI uri, Map<String, String> headers, String body)
             throws IOException {
-        if (uri.getHost() == null || !List.of("http", "https").contains(String.valueOf(uri.getScheme()))) {
-            throw new IOException(uri + " is not an HTTP address");
-        }
         S3Response response = http.send(method, uri, headers, body);
         if (!response.isOk()) {
             throw new IOException(uri.getHost() + " returned " + response.error());
@@ -161,28 +275,30 @@ public final class AwsRole {
     private static Lease ofJson(S3Response response) throws IOException {
         try {
             JsonObject json = new JsonObject(response.body());
-            return lease(name -> json.getValue(name) instanceof String it ? it : "", "Token");
+            UnaryOperator<String> field = name -> json.getValue(name) instanceof String it ? it : "";
+            String end = field.apply("Expiration");
+            return lease(
+                    field.apply("AccessKeyId"),
+                    field.apply("SecretAccessKey"),
+                    field.apply("Token"),
+                    end.isEmpty() ? null : OffsetDateTime.parse(end).toInstant());
         } catch (DecodeException malformed) {
             throw new IOException("the response is not JSON");
-        }
-    }
-
-    private static Lease lease(UnaryOperator<String> fields, String tokenField) throws IOException {
-        S3Login login =
-                new S3Login(fields.apply("AccessKeyId"), fields.apply("SecretAccessKey"), fields.apply(tokenField));
-        if (login.keyId().isEmpty() || login.secretKey().isEmpty()) {
-            throw new IOException("the response has no key");
-        }
-        try {
-            return new Lease(
-                    login, OffsetDateTime.parse(fields.apply("Expiration")).toInstant());
         } catch (DateTimeParseException malformed) {
             throw new IOException("the response has no valid Expiration", malformed);
         }
     }
 
-    private static String text(S3Response response) {
-        return response.body().toString(UTF_8).strip();
+    private static Lease lease(
+            @Nullable String keyId, @Nullable String secretKey, @Nullable String token, @Nullable Instant end)
+            throws IOException {
+        if (keyId == null || keyId.isEmpty() || secretKey == null || secretKey.isEmpty()) {
+            throw new IOException("the response has no key");
+        }
+        if (end == null) {
+            throw new IOException("the response has no valid Expiration");
+        }
+        return new Lease(new S3Login(keyId, secretKey, token == null ? "" : token), end);
     }
 
     private static String read(String file) throws IOException {

@@ -12,6 +12,10 @@ import org.slf4j.LoggerFactory;
 /** Keeps the credentials of a role, and renews them before they expire. Safe from any thread that may block. */
 final class RoleLogin implements S3Login.Source {
 
+    interface Issuer {
+        AwsRole.Lease lease() throws IOException;
+    }
+
     private static final Logger LOG = LoggerFactory.getLogger(RoleLogin.class);
 
     /** Credentials are renewed this long before they expire. An EC2 instance has new ones by then. */
@@ -19,16 +23,14 @@ final class RoleLogin implements S3Login.Source {
 
     private static final Duration PAUSE = Duration.ofSeconds(30);
 
-    private final AwsRole role;
-    private final AwsRole.Http http;
+    private final Issuer issuer;
     private final InstantSource clock;
 
     private AwsRole.@Nullable Lease lease;
     private Instant asked = Instant.EPOCH;
 
-    RoleLogin(AwsRole role, AwsRole.Http http, InstantSource clock) {
-        this.role = role;
-        this.http = http;
+    RoleLogin(Issuer issuer, InstantSource clock) {
+        this.issuer = issuer;
         this.clock = clock;
     }
 
@@ -36,12 +38,12 @@ final class RoleLogin implements S3Login.Source {
     public synchronized S3Login get() throws IOException {
         Instant now = clock.instant();
         if (lease == null || !now.isBefore(lease.end())) {
-            lease = role.lease(http);
+            lease = issuer.lease();
             asked = now;
         } else if (now.isAfter(lease.end().minus(MARGIN))
                 && Duration.between(asked, now).abs().compareTo(PAUSE) > 0) {
             try {
-                lease = role.lease(http);
+                lease = issuer.lease();
             } catch (IOException failed) {
                 LOG.warn("the backup's credentials expire at {}: {}", lease.end(), failed.getMessage());
             }

@@ -25,7 +25,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
-import java.time.Instant;
+import java.time.Clock;
 import java.time.InstantSource;
 import java.util.Base64;
 import java.util.HashMap;
@@ -40,6 +40,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import software.amazon.awssdk.http.SdkHttpMethod;
+import software.amazon.awssdk.http.SdkHttpRequest;
+import software.amazon.awssdk.http.auth.aws.signer.AwsV4HttpSigner;
+import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
+import software.amazon.awssdk.identity.spi.AwsSessionCredentialsIdentity;
+import software.amazon.awssdk.utils.http.SdkHttpUtils;
 
 /**
  * Objects in a bucket of an S3-compatible server, addressed by path. An object is one PUT, from a local file, so it needs little memory and
@@ -74,7 +80,8 @@ final class S3Store implements ObjectStore {
                 new HttpClientOptions().setKeepAliveTimeout(KEEP_ALIVE_S).setMaxChunkSize(CHUNK_BYTES),
                 new PoolOptions().setHttp1MaxSize(MAX_CONNECTIONS));
         this.login = address.role()
-                .<S3Login.Source>map(role -> new RoleLogin(role, this::askForLogin, clock))
+                .<S3Login.Source>map(
+                        role -> new RoleLogin(() -> role.lease(this::askForLogin, deadlines, timeoutMs), clock))
                 .orElse(address.login());
     }
 
@@ -121,7 +128,7 @@ final class S3Store implements ObjectStore {
         Map<String, String> headers = Map.of(
                 "content-length", Long.toString(file.size()),
                 "content-md5", Base64.getEncoder().encodeToString(md5));
-        S3Signature.Unsigned request = request("PUT", name, Map.of(), headers);
+        SdkHttpRequest request = request("PUT", name, Map.of(), headers);
         S3Response response = exchange(request, file, MAX_XML_BYTES);
         for (int attempt = 1; attempt < ATTEMPTS && (isBadDigest(response) || response.isTransient()); attempt++) {
             if (isBadDigest(response)) {
@@ -208,17 +215,35 @@ final class S3Store implements ObjectStore {
     }
 
     /** @param name empty for the bucket itself */
-    private S3Signature.Unsigned request(
-            String method, String name, Map<String, String> query, Map<String, String> headers) {
+    private SdkHttpRequest request(String method, String name, Map<String, String> query, Map<String, String> headers) {
         String key = name.isEmpty() ? "" : "/" + address.prefix() + name;
-        String path = "/" + S3Signature.encode(address.bucket() + key).replace("%2F", "/");
-        Map<String, String> all = new HashMap<>(headers);
-        all.put("host", address.endpoint().getRawAuthority());
-        return new S3Signature.Unsigned(
-                method, path, query, all, method.equals("PUT") ? S3Signature.UNSIGNED : S3Signature.EMPTY);
+        SdkHttpRequest.Builder request = SdkHttpRequest.builder()
+                .method(SdkHttpMethod.valueOf(method))
+                .uri(address.endpoint())
+                .encodedPath("/" + SdkHttpUtils.urlEncodeIgnoreSlashes(address.bucket() + key));
+        query.forEach(request::putRawQueryParameter);
+        headers.forEach(request::putHeader);
+        return request.putHeader("host", address.endpoint().getRawAuthority()).build();
     }
 
-    private S3Response retried(S3Signature.Unsigned request, int maxBytes) throws IOException {
+    /** Adds AWS Signature Version 4. The body of an upload is not hashed, because the signed Content-MD5 protects it. */
+    static SdkHttpRequest sign(SdkHttpRequest request, S3Login login, String region, Clock clock) {
+        AwsCredentialsIdentity identity = login.sessionToken().isEmpty()
+                ? AwsCredentialsIdentity.create(login.keyId(), login.secretKey())
+                : AwsSessionCredentialsIdentity.create(login.keyId(), login.secretKey(), login.sessionToken());
+        return AwsV4HttpSigner.create()
+                .sign(it -> it.request(request)
+                        .identity(identity)
+                        .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
+                        .putProperty(AwsV4HttpSigner.REGION_NAME, region)
+                        .putProperty(AwsV4HttpSigner.SIGNING_CLOCK, clock)
+                        .putProperty(AwsV4HttpSigner.DOUBLE_URL_ENCODE, false)
+                        .putProperty(AwsV4HttpSigner.NORMALIZE_PATH, false)
+                        .putProperty(AwsV4HttpSigner.PAYLOAD_SIGNING_ENABLED, request.method() != SdkHttpMethod.PUT))
+                .request();
+    }
+
+    private S3Response retried(SdkHttpRequest request, int maxBytes) throws IOException {
         for (int attempt = 1; ; attempt++) {
             try {
                 S3Response response = exchange(request, null, maxBytes);
@@ -238,13 +263,13 @@ final class S3Store implements ObjectStore {
         deadlines.pause(ThreadLocalRandom.current().nextLong(FIRST_PAUSE_MS << attempt));
     }
 
-    private S3Response exchange(S3Signature.Unsigned unsigned, @Nullable FileChannel body, int maxBytes)
-            throws IOException {
-        String query = unsigned.query().isEmpty() ? "" : "?" + unsigned.queryText();
-        RequestOptions options = JvmProxy.requestTo(URI.create(address.endpoint() + unsigned.path() + query))
-                .setMethod(HttpMethod.valueOf(unsigned.method()))
+    private S3Response exchange(SdkHttpRequest unsigned, @Nullable FileChannel body, int maxBytes) throws IOException {
+        String query = unsigned.encodedQueryParameters().map(it -> "?" + it).orElse("");
+        RequestOptions options = JvmProxy.requestTo(URI.create(address.endpoint() + unsigned.encodedPath() + query))
+                .setMethod(HttpMethod.valueOf(unsigned.method().name()))
                 .setConnectTimeout(timeoutMs);
-        S3Signature.sign(unsigned, login.get(), address.region(), Instant.now()).forEach(options::putHeader);
+        sign(unsigned, login.get(), address.region(), Clock.systemUTC())
+                .forEachHeader((name, values) -> options.putHeader(name, values.getFirst()));
         Future<HttpClientRequest> connecting = client.request(options);
         boolean isDone = false;
         try {

@@ -50,7 +50,7 @@ public final class StoreKey {
         return new SecretKeySpec(hmac(key, "object " + name), "AES");
     }
 
-    static byte[] hmac(byte[] key, String text) {
+    private static byte[] hmac(byte[] key, String text) {
         try {
             Mac mac = Mac.getInstance(HMAC);
             mac.init(new SecretKeySpec(key, HMAC));

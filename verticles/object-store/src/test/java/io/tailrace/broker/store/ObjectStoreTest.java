@@ -4,6 +4,7 @@ package io.tailrace.broker.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.support.Minio;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.URI;
@@ -11,13 +12,16 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -26,6 +30,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import software.amazon.awssdk.http.SdkHttpMethod;
+import software.amazon.awssdk.http.SdkHttpRequest;
 
 /**
  * What a directory and a bucket have in common, and the faults of buckets. {@code -Dtailrace.s3.endpoint=URL} runs the common tests against that
@@ -205,16 +211,41 @@ final class ObjectStoreTest {
     /** The request and its signature are the example of a listing in S3's reference. */
     @Test
     void signsAsS3Does() {
-        S3Signature.Unsigned request = new S3Signature.Unsigned(
-                "GET",
-                "/",
-                Map.of("prefix", "J", "max-keys", "2"),
-                Map.of("host", "examplebucket.s3.amazonaws.com"),
-                S3Signature.EMPTY);
+        SdkHttpRequest request = SdkHttpRequest.builder()
+                .method(SdkHttpMethod.GET)
+                .uri(URI.create("https://examplebucket.s3.amazonaws.com/?prefix=J&max-keys=2"))
+                .build();
+        Clock clock = Clock.fixed(Instant.parse("2013-05-24T00:00:00Z"), ZoneOffset.UTC);
         S3Login example = new S3Login("EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", "");
-        assertThat(S3Signature.sign(request, example, "us-east-1", Instant.parse("2013-05-24T00:00:00Z"))
-                        .get("authorization"))
+        assertThat(S3Store.sign(request, example, "us-east-1", clock)
+                        .firstMatchingHeader("authorization")
+                        .orElseThrow())
                 .endsWith("Signature=34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7");
+    }
+
+    @Test
+    void signsWhatARealServerAccepts() throws Exception {
+        try (Minio minio = Minio.start(dir.resolve("minio"))) {
+            minio.createBucket("bucket");
+            AtomicReference<S3Login> login = new AtomicReference<>(new S3Login(Minio.ACCESS_KEY, Minio.SECRET_KEY, ""));
+            for (String prefix : List.of("", "für uns/a+b~c=d&e%20*/")) {
+                var address = new StoreAddress.InBucket(
+                        URI.create(minio.endpoint()), "us-east-1", "bucket", prefix, login::get);
+                try (ObjectStore store = address.open(vertx, PATIENCE_MS, dir)) {
+                    write(store, "f/a b", new byte[] {1, 2, 3});
+                    assertThat(minio.list("bucket")).hasSize(1);
+                    assertThat(read(store, "f/a b", 1, 2)).containsExactly(2, 3);
+                    assertThat(list(store, "")).containsExactly("f");
+                    assertThat(list(store, "f")).containsExactly("a b");
+
+                    S3Login right = login.getAndSet(new S3Login(Minio.ACCESS_KEY, "wrong", ""));
+                    assertThatThrownBy(() -> store.delete("f/a b")).hasMessageContaining("SignatureDoesNotMatch");
+                    login.set(right);
+                    store.delete("f/a b");
+                    assertThat(minio.list("bucket")).isEmpty();
+                }
+            }
+        }
     }
 
     @Test

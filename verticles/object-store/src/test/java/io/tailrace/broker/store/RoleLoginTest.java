@@ -70,7 +70,7 @@ final class RoleLoginTest {
         boolean hasSession = token.equals(request.getHeader("x-aws-ec2-metadata-token"));
         String form =
                 "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn=arn%3Arole%2Fb&RoleSessionName=tailrace&WebIdentityToken=";
-        String response = !fault.isEmpty()
+        String response = !fault.isEmpty() && !fault.equals("malformed")
                 ? fault
                 : switch (request.method() + " " + request.path()) {
                     case "POST /" -> body.equals(form + token) ? xml() : "deny";
@@ -88,6 +88,9 @@ final class RoleLoginTest {
     }
 
     private String json() {
+        if (fault.equals("malformed")) {
+            return "{\"SecretAccessKey\": hidden}";
+        }
         int number = leases.incrementAndGet();
         return JsonObject.of(
                         "AccessKeyId",
@@ -103,10 +106,10 @@ final class RoleLoginTest {
 
     private String xml() {
         return """
-                <AssumeRoleWithWebIdentityResponse><Credentials>
+                <AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
                   <AccessKeyId>key%1$d</AccessKeyId><SecretAccessKey>hidden</SecretAccessKey>
                   <SessionToken>session%1$d</SessionToken><Expiration>%2$s</Expiration>
-                </Credentials></AssumeRoleWithWebIdentityResponse>"""
+                </Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>"""
                 .formatted(leases.incrementAndGet(), now.plusSeconds(3_600));
     }
 
@@ -184,6 +187,30 @@ final class RoleLoginTest {
         try (ObjectStore store = open("container", response.equals("silent") ? 100 : PATIENCE_MS)) {
             assertThatThrownBy(() -> write(store))
                     .hasMessageContainingAll("the container's role", reason)
+                    .hasMessageNotContaining("hidden");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+            web       | deny         | 403 AccessDenied
+            web       | silent       | within 100 ms
+            web       | <a></a>      | no key
+            web       | hidden       | XML
+            container | deny         | 403 AccessDenied
+            instance  | deny         | 403
+            instance  | malformed    | not JSON
+            instance  | silent       | within 100 ms
+            """)
+    void namesWhyAServiceGaveNoCredentials(String kind, String response, String reason) {
+        fault = response;
+        try (ObjectStore store = open(kind, response.equals("silent") ? 100 : PATIENCE_MS)) {
+            assertThatThrownBy(() -> write(store))
+                    .isInstanceOf(IOException.class)
+                    .hasMessageContainingAll("no credentials for", reason)
                     .hasMessageNotContaining("hidden");
         }
     }
