@@ -28,6 +28,13 @@ final class FailingDisk implements Disk {
 
     private volatile Runnable syncs = () -> {};
 
+    private volatile Consumer<Path> deletions = path -> {};
+
+    /** Calls the listener before each deletion, on the thread that makes it. */
+    void onDelete(Consumer<Path> listener) {
+        deletions = listener;
+    }
+
     /** Calls the listener before each access, on the thread that makes it. */
     void onRead(Consumer<Access> listener) {
         reads = listener;
@@ -155,6 +162,7 @@ final class FailingDisk implements Disk {
     @Override
     public boolean delete(Path path) {
         check(path);
+        deletions.accept(path);
         return disk.delete(path);
     }
 

@@ -423,17 +423,18 @@ final class Shard implements ReadPipeline.Host {
         return true;
     }
 
-    /** Completes when all queued tasks have run. Vert.x logs an error for each task that is left when a context closes. */
-    private Future<Void> drained() {
-        Promise<Void> drained = Promise.promise();
+    /**
+     * Completes the promise when all queued tasks have run. Vert.x logs an error for each task that is left when a
+     * context closes. All attempts share one promise, because completing a long chain of promises overflows the stack.
+     */
+    private void drain(Promise<Void> drained) {
         context.runOnContext(behindTheRest -> {
             if (turnScheduled || imageScheduled || housekeeping.isBusy() || moves.isBusy()) {
-                drained().onComplete(drained);
+                drain(drained);
             } else {
                 drained.complete();
             }
         });
-        return drained.future();
     }
 
     /** Takes no more requests, answers those it has, syncs and closes the logs. */
@@ -470,7 +471,7 @@ final class Shard implements ReadPipeline.Host {
                     helpers.close();
                     return commit.close();
                 })
-                .compose(closed -> drained())
+                .compose(closed -> Future.future(this::drain))
                 .compose(idle -> Future.join(housekeeping.close(), moves.close()));
     }
 }
