@@ -4,6 +4,8 @@ package io.tailrace.broker;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.support.FreePorts;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadInfo;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -60,9 +63,22 @@ public final class BrokerFixture extends StockClients implements AutoCloseable {
     public static <T> T await(io.vertx.core.Future<T> future) {
         try {
             return future.toCompletionStage().toCompletableFuture().get(PATIENCE_S, TimeUnit.SECONDS);
+        } catch (TimeoutException e) {
+            throw new AssertionError("no result within " + PATIENCE_S + " s; the threads are:\n" + threadDump(), e);
         } catch (Exception e) {
             throw new AssertionError(e);
         }
+    }
+
+    private static String threadDump() {
+        StringBuilder dump = new StringBuilder();
+        for (ThreadInfo thread : ManagementFactory.getThreadMXBean().dumpAllThreads(false, false)) {
+            dump.append(thread.toString().lines().findFirst().orElseThrow()).append('\n');
+            for (StackTraceElement frame : thread.getStackTrace()) {
+                dump.append("    ").append(frame).append('\n');
+            }
+        }
+        return dump.toString();
     }
 
     public int port() {

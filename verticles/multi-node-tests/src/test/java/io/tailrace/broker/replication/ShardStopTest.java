@@ -37,8 +37,8 @@ class ShardStopTest {
         var unused = controller.ask(new DeleteTopics(List.of(TopicRef.named("t"))));
         assertThat(deleting).succeedsWithin(Eventually.TIMEOUT);
 
-        CompletableFuture<Void> stopped =
-                CompletableFuture.runAsync(node::close, task -> Thread.ofPlatform().start(task));
+        CompletableFuture<Void> stopped = CompletableFuture.runAsync(
+                node::close, task -> Thread.ofPlatform().start(task));
         assertThat(stopped).as("the shard waits for the deletion").failsWithin(Duration.ofSeconds(1));
         assertThat(stopped).isNotDone();
         diskResponds.complete(null);
