@@ -4,6 +4,7 @@ package io.tailrace.client;
 import io.tailrace.client.internal.net.Brokers;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 import org.apache.kafka.common.record.internal.CompressionType;
 
 /** The options of a {@link TailraceClient}. Immutable; start with {@link #of}. */
@@ -137,67 +138,19 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
     }
 
     public ClientOptions withClientId(String id) {
-        return new ClientOptions(new Values(
-                values.bootstrapServers,
-                id,
-                values.requestTimeout,
-                values.deliveryTimeout,
-                values.compression,
-                values.maxBatchBytes,
-                values.maxPendingBytes,
-                values.maxFetchBytes,
-                values.security,
-                values.autoCreateTopics,
-                values.rack,
-                values.rackAwarePartitioner));
+        return with(it -> it.clientId = id);
     }
 
     public ClientOptions withRequestTimeout(Duration timeout) {
-        return new ClientOptions(new Values(
-                values.bootstrapServers,
-                values.clientId,
-                timeout,
-                values.deliveryTimeout,
-                values.compression,
-                values.maxBatchBytes,
-                values.maxPendingBytes,
-                values.maxFetchBytes,
-                values.security,
-                values.autoCreateTopics,
-                values.rack,
-                values.rackAwarePartitioner));
+        return with(it -> it.requestTimeout = timeout);
     }
 
     public ClientOptions withDeliveryTimeout(Duration timeout) {
-        return new ClientOptions(new Values(
-                values.bootstrapServers,
-                values.clientId,
-                values.requestTimeout,
-                timeout,
-                values.compression,
-                values.maxBatchBytes,
-                values.maxPendingBytes,
-                values.maxFetchBytes,
-                values.security,
-                values.autoCreateTopics,
-                values.rack,
-                values.rackAwarePartitioner));
+        return with(it -> it.deliveryTimeout = timeout);
     }
 
     public ClientOptions withCompression(Compression type) {
-        return new ClientOptions(new Values(
-                values.bootstrapServers,
-                values.clientId,
-                values.requestTimeout,
-                values.deliveryTimeout,
-                type,
-                values.maxBatchBytes,
-                values.maxPendingBytes,
-                values.maxFetchBytes,
-                values.security,
-                values.autoCreateTopics,
-                values.rack,
-                values.rackAwarePartitioner));
+        return with(it -> it.compression = type);
     }
 
     /**
@@ -209,67 +162,19 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
     }
 
     public ClientOptions withMaxBatchBytes(int bytes) {
-        return new ClientOptions(new Values(
-                values.bootstrapServers,
-                values.clientId,
-                values.requestTimeout,
-                values.deliveryTimeout,
-                values.compression,
-                bytes,
-                values.maxPendingBytes,
-                values.maxFetchBytes,
-                values.security,
-                values.autoCreateTopics,
-                values.rack,
-                values.rackAwarePartitioner));
+        return with(it -> it.maxBatchBytes = bytes);
     }
 
     public ClientOptions withMaxPendingBytes(long bytes) {
-        return new ClientOptions(new Values(
-                values.bootstrapServers,
-                values.clientId,
-                values.requestTimeout,
-                values.deliveryTimeout,
-                values.compression,
-                values.maxBatchBytes,
-                bytes,
-                values.maxFetchBytes,
-                values.security,
-                values.autoCreateTopics,
-                values.rack,
-                values.rackAwarePartitioner));
+        return with(it -> it.maxPendingBytes = bytes);
     }
 
     public ClientOptions withMaxFetchBytes(int bytes) {
-        return new ClientOptions(new Values(
-                values.bootstrapServers,
-                values.clientId,
-                values.requestTimeout,
-                values.deliveryTimeout,
-                values.compression,
-                values.maxBatchBytes,
-                values.maxPendingBytes,
-                bytes,
-                values.security,
-                values.autoCreateTopics,
-                values.rack,
-                values.rackAwarePartitioner));
+        return with(it -> it.maxFetchBytes = bytes);
     }
 
     public ClientOptions withSecurity(ClientSecurity other) {
-        return new ClientOptions(new Values(
-                values.bootstrapServers,
-                values.clientId,
-                values.requestTimeout,
-                values.deliveryTimeout,
-                values.compression,
-                values.maxBatchBytes,
-                values.maxPendingBytes,
-                values.maxFetchBytes,
-                other,
-                values.autoCreateTopics,
-                values.rack,
-                values.rackAwarePartitioner));
+        return with(it -> it.security = other);
     }
 
     /**
@@ -281,19 +186,7 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
     }
 
     ClientOptions withAutoCreate(AutoCreate when) {
-        return new ClientOptions(new Values(
-                values.bootstrapServers,
-                values.clientId,
-                values.requestTimeout,
-                values.deliveryTimeout,
-                values.compression,
-                values.maxBatchBytes,
-                values.maxPendingBytes,
-                values.maxFetchBytes,
-                values.security,
-                when,
-                values.rack,
-                values.rackAwarePartitioner));
+        return with(it -> it.autoCreateTopics = when);
     }
 
     /**
@@ -301,7 +194,7 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
      * it, the client then reads from replicas in that rack, and its groups give it partitions that it can read there.
      */
     public ClientOptions withRack(String rack) {
-        return withRack(rack.strip(), values.rackAwarePartitioner);
+        return with(it -> it.rack = rack.strip());
     }
 
     /**
@@ -309,23 +202,25 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
      * has any. Use it only if producers are spread evenly over the racks.
      */
     public ClientOptions withRackAwarePartitioner(boolean isEnabled) {
-        return withRack(values.rack, isEnabled);
+        return with(it -> it.rackAwarePartitioner = isEnabled);
     }
 
-    private ClientOptions withRack(String rack, boolean rackAwarePartitioner) {
+    private ClientOptions with(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
         return new ClientOptions(new Values(
                 values.bootstrapServers,
-                values.clientId,
-                values.requestTimeout,
-                values.deliveryTimeout,
-                values.compression,
-                values.maxBatchBytes,
-                values.maxPendingBytes,
-                values.maxFetchBytes,
-                values.security,
-                values.autoCreateTopics,
-                rack,
-                rackAwarePartitioner));
+                copy.clientId,
+                copy.requestTimeout,
+                copy.deliveryTimeout,
+                copy.compression,
+                copy.maxBatchBytes,
+                copy.maxPendingBytes,
+                copy.maxFetchBytes,
+                copy.security,
+                copy.autoCreateTopics,
+                copy.rack,
+                copy.rackAwarePartitioner));
     }
 
     @Override
@@ -348,6 +243,21 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
         ALWAYS,
         ON_WRITE,
         NEVER
+    }
+
+    /** The values that a {@code with} method can change. */
+    private final class Copy {
+        String clientId = values.clientId;
+        Duration requestTimeout = values.requestTimeout;
+        Duration deliveryTimeout = values.deliveryTimeout;
+        Compression compression = values.compression;
+        int maxBatchBytes = values.maxBatchBytes;
+        long maxPendingBytes = values.maxPendingBytes;
+        int maxFetchBytes = values.maxFetchBytes;
+        ClientSecurity security = values.security;
+        AutoCreate autoCreateTopics = values.autoCreateTopics;
+        String rack = values.rack;
+        boolean rackAwarePartitioner = values.rackAwarePartitioner;
     }
 
     private record Values(
