@@ -20,7 +20,6 @@ import io.tailrace.client.ClientMeters;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.ClientSecurity;
 import io.tailrace.client.Membership;
-import io.tailrace.client.Processing;
 import io.tailrace.client.Start;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.schemas.client.AvroRecords;
@@ -37,7 +36,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.NetworkException;
@@ -58,20 +56,6 @@ class OutagesTest extends InMemoryFixture {
                 .tags("group", group, "topic", orders)
                 .counter();
         return counter == null ? 0 : counter.count();
-    }
-
-    private Processing<String, String> process(String mode, Function<String, Uni<?>> work) {
-        return switch (mode) {
-            case "records" -> consumer.process(group, orders, order -> work.apply(order.value()));
-            case "batches" ->
-                consumer.process(group, orders)
-                        .inBatches(
-                                1,
-                                Duration.ZERO,
-                                batch -> work.apply(batch.getFirst().value()));
-            default ->
-                consumer.process(group, orders).inTransactions(producer, (order, tx) -> work.apply(order.value()));
-        };
     }
 
     @ParameterizedTest

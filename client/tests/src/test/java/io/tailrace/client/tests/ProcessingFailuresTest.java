@@ -10,12 +10,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.smallrye.mutiny.Uni;
 import io.tailrace.client.ClientHealth;
 import io.tailrace.client.ClientOptions;
-import io.tailrace.client.Processing;
 import io.tailrace.client.TailraceClient;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.RecordDeserializationException;
@@ -30,20 +28,6 @@ class ProcessingFailuresTest extends InMemoryFixture {
     private static final int MAX_MESSAGE_BYTES = 1_048_588;
 
     private final AtomicInteger calls = new AtomicInteger();
-
-    private Processing<String, String> process(String mode, Function<String, Uni<?>> work) {
-        return switch (mode) {
-            case "records" -> consumer.process(group, orders, order -> work.apply(order.value()));
-            case "batches" ->
-                consumer.process(group, orders)
-                        .inBatches(
-                                1,
-                                Duration.ZERO,
-                                batch -> work.apply(batch.getFirst().value()));
-            default ->
-                consumer.process(group, orders).inTransactions(producer, (order, tx) -> work.apply(order.value()));
-        };
-    }
 
     private void useDeliveryTimeout(Duration timeout) {
         client = TailraceClient.create(vertx, ClientOptions.of(address()).withDeliveryTimeout(timeout));
