@@ -19,7 +19,6 @@ import javax.crypto.spec.SecretKeySpec;
 public final class PeerSecret {
 
     static final int NONCE_BYTES = 32;
-    static final int PROOF_BYTES = 32;
 
     /** The random part of a nonce that also carries the mark for TLS. */
     private static final int RANDOM_BYTES = 16;
