@@ -122,15 +122,25 @@ public final class HttpMemory {
     /** Reserves memory. Completes on the context when it is available, or fails with {@link HeapBudgetException} after a timeout. */
     public Future<Share> take(ContextInternal context, long bytes) {
         Promise<Share> granted = context.promise();
+        Share share = new Share(granted, bytes);
         synchronized (this) {
-            waiting.add(new Share(granted, bytes));
+            waiting.add(share);
         }
         grant();
         if (!granted.future().isComplete()) {
-            long timer = context.owner().setTimer(timeoutMs, late -> granted.tryFail(new HeapBudgetException()));
+            long timer = context.owner().setTimer(timeoutMs, late -> expire(share));
             granted.future().onComplete(any -> context.owner().cancelTimer(timer));
         }
         return granted.future();
+    }
+
+    /** Takes a request out of the queue, where it would hold up smaller ones that fit. */
+    private void expire(Share share) {
+        synchronized (this) {
+            waiting.remove(share);
+        }
+        share.granted.tryFail(new HeapBudgetException());
+        grant();
     }
 
     /** Returns true while a request waits for memory. */
