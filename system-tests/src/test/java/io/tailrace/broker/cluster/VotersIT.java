@@ -56,8 +56,8 @@ class VotersIT {
             createOrders(admin);
             cluster.eventually(() -> assertThat(status(cluster, httpPort))
                     .allSatisfy(it -> assertThat(it).contains("Rack a has 2 of 3 voters", "6 partitions have")));
-            assertThat(metrics(httpPort))
-                    .contains("tailrace_cluster_voters_rack_at_risk 1.0", "partitions_rack_at_risk 6.0");
+            cluster.eventually(() -> assertThat(metrics(httpPort))
+                    .contains("tailrace_cluster_voters_rack_at_risk 1.0", "partitions_rack_at_risk 6.0"));
 
             start(cluster, 4, 0);
             start(cluster, 5, 0);
@@ -69,8 +69,8 @@ class VotersIT {
                                 it -> assertThat(it.isr()).map(Node::rack).containsExactlyInAnyOrder("a", "b", "c"));
                 assertThat(status(cluster, httpPort)).containsExactly("", "[]");
             });
-            assertThat(metrics(httpPort))
-                    .contains("tailrace_cluster_voters_rack_at_risk 0.0", "partitions_rack_at_risk 0.0");
+            cluster.eventually(() -> assertThat(metrics(httpPort))
+                    .contains("tailrace_cluster_voters_rack_at_risk 0.0", "partitions_rack_at_risk 0.0"));
 
             try (KafkaProducer<String, String> producer = new KafkaProducer<>(
                     Map.of("bootstrap.servers", cluster.bootstrap()), new StringSerializer(), new StringSerializer())) {

@@ -104,6 +104,10 @@ final class SharedAddressIT {
 
     private static final int CLUSTER_PORT = FreePorts.inARow(12);
     private static final int STATELESS = 4;
+
+    /** A node repeats its last metrics for a second. */
+    private static final long SCRAPE_CACHE_MS = 1_000;
+
     private static final String PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required ";
 
     private static final Logger LISTENER_LOG = (Logger) LoggerFactory.getLogger(KafkaListener.class);
@@ -235,9 +239,10 @@ final class SharedAddressIT {
             assertThat(leaders(byName(socket(CLIENT, NAME_PORT), "Node-" + id + ".kafka.test"), "spread"))
                     .containsExactly(id);
         }
-        assertThat(metric(1, "tailrace_relay_connections")).isEqualTo(2);
-        assertThat(metric(1, "tailrace_relay_bytes_total{direction=\"in\"}")).isPositive();
-        assertThat(metric(1, "tailrace_relay_bytes_total{direction=\"out\"}")).isPositive();
+        String metrics = metrics(1);
+        assertThat(value(metrics, "tailrace_relay_connections")).isEqualTo(2);
+        assertThat(value(metrics, "tailrace_relay_bytes_total{direction=\"in\"}")).isPositive();
+        assertThat(value(metrics, "tailrace_relay_bytes_total{direction=\"out\"}")).isPositive();
     }
 
     /** This is what {@code kubectl port-forward} does: every port leads to one node. */
@@ -259,9 +264,10 @@ final class SharedAddressIT {
                 assertThat(BrokerFixture.poll(consumer, 5)).hasSize(5).allMatch(it -> Arrays.equals(it.value(), value));
             }
         }
-        assertThat(metric(1, "tailrace_relay_bytes_total{direction=\"out\"}") - relayed)
+        String metrics = metrics(1);
+        assertThat(value(metrics, "tailrace_relay_bytes_total{direction=\"out\"}") - relayed)
                 .isGreaterThan(10.0 * value.length);
-        assertThat(metric(1, "tailrace_cross_rack_bytes_total{cause=\"relay\"}"))
+        assertThat(value(metrics, "tailrace_cross_rack_bytes_total{cause=\"relay\"}"))
                 .isGreaterThan(20.0 * value.length);
     }
 
@@ -541,9 +547,17 @@ final class SharedAddressIT {
     }
 
     private static double metric(int node, String name) throws Exception {
-        return Http.get("http://127.0.0.1" + node + ":" + HTTP_PORT + "/metrics")
-                .body()
-                .lines()
+        return value(metrics(node), name);
+    }
+
+    /** Returns metrics that were taken after this call began. */
+    private static String metrics(int node) throws Exception {
+        Thread.sleep(SCRAPE_CACHE_MS);
+        return Http.get("http://127.0.0.1" + node + ":" + HTTP_PORT + "/metrics").body();
+    }
+
+    private static double value(String metrics, String name) {
+        return metrics.lines()
                 .filter(it -> it.startsWith(name + " "))
                 .mapToDouble(it -> Double.parseDouble(it.substring(name.length() + 1)))
                 .findFirst()
