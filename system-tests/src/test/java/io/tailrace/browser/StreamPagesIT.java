@@ -4,6 +4,7 @@ package io.tailrace.browser;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.durable.StreamPackages;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
 import java.nio.file.Files;
@@ -42,11 +43,8 @@ final class StreamPagesIT {
 
     @Test
     void theFirstPageOfTheGuideResumesAfterAReload() throws Exception {
-        Path suite = TOP.resolve("websocket-gateway/streams/src/test/js");
-        Path packages = suite.resolve("node_modules");
-        if (!Files.exists(packages.resolve("vite"))) {
-            NodeTools.run(suite, "npm", "ci", "--silent", "--no-audit", "--no-fund");
-        }
+        StreamPackages.install();
+        Path packages = StreamPackages.DIR.resolve("node_modules");
         try (BrokerFixture node = BrokerFixture.start(dir.resolve("data"));
                 Chromium browser = new Chromium()) {
             String guide = Files.readString(TOP.resolve("docs/durable-streams.md"))

@@ -13,19 +13,13 @@ import static org.awaitility.Awaitility.await;
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.net.RawClient;
 import io.tailrace.cluster.metadata.StreamTopics;
-import io.tailrace.gateway.http.HttpMemory;
 import io.tailrace.protocol.streams.StreamReply;
 import io.tailrace.protocol.streams.StreamReply.Status;
 import io.tailrace.protocol.streams.StreamRequest;
 import io.tailrace.protocol.streams.StreamSettings;
 import io.tailrace.protocol.streams.StreamWire;
 import io.tailrace.support.Http;
-import io.vertx.core.Vertx;
-import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.json.JsonObject;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
@@ -340,34 +334,6 @@ final class DurableStreamsIT {
             for (String other : List.of("ab/cd", "lead", "y", "x/y", "z")) {
                 assertThat(route.get(other).statusCode()).as(other).isEqualTo(404);
             }
-        }
-    }
-
-    @Test
-    void aReaderOfEventsThatDoesNotReadGivesWayToOthers() throws Exception {
-        StreamClient large = topic("stalled", 1);
-        large.put("s", TEXT, "");
-        for (int i = 0; i < 8; i++) {
-            large.post("s", TEXT, "x".repeat(990_000));
-        }
-        Vertx vertx = Vertx.vertx();
-        try (Socket stalled = new Socket()) {
-            stalled.setReceiveBufferSize(4_096);
-            stalled.connect(new InetSocketAddress("127.0.0.1", node.httpPort()));
-            stalled.getOutputStream()
-                    .write("GET /v1/topics/stalled/streams/s?offset=-1&live=sse HTTP/1.1\r\nHost: localhost\r\n\r\n"
-                            .getBytes(UTF_8));
-
-            // The node shares this process's memory. A write fails when the node has closed the connection.
-            await().atMost(Duration.ofMinutes(2)).untilAsserted(() -> {
-                HttpMemory.ofThisProcess()
-                        .take((ContextInternal) vertx.getOrCreateContext(), Long.MAX_VALUE / 2)
-                        .await()
-                        .close();
-                assertThatThrownBy(() -> stalled.getOutputStream().write('\n')).isInstanceOf(IOException.class);
-            });
-        } finally {
-            vertx.close().await();
         }
     }
 

@@ -85,7 +85,9 @@ final class StreamKillsIT {
             NewTopic topic = new NewTopic(TOPIC, 1, (short) 3)
                     .configs(Map.of(StreamTopics.KEY, "true", "min.insync.replicas", "2"));
             cluster.eventually(
-                    TIMEOUT, () -> admin.createTopics(List.of(topic)).all().get(30, TimeUnit.SECONDS));
+                    TIMEOUT, () -> assertThat(admin.describeCluster().nodes().get(30, TimeUnit.SECONDS))
+                            .hasSize(3));
+            admin.createTopics(List.of(topic)).all().get();
             for (String name : List.of("js", "py")) {
                 cluster.eventually(TIMEOUT, () -> assertThat(new StreamClient(ports[0])
                                 .put(name, StreamClient.JSON, "")
@@ -118,7 +120,7 @@ final class StreamKillsIT {
     }
 
     private void install() throws Exception {
-        StreamsConformanceIT.install();
+        StreamPackages.install();
         if (!Files.exists(PYTHON)) {
             assertThat(launch("venv", "python3", "-m", "venv", PYTHON.toString())
                             .waitFor())
@@ -133,7 +135,7 @@ final class StreamKillsIT {
     private List<Future<?>> startClients(ClusterProcesses cluster, int[] ports) throws IOException {
         List<String> urls =
                 IntStream.of(ports).mapToObj(port -> "http://127.0.0.1:" + port).toList();
-        Path js = StreamsConformanceIT.SUITE;
+        Path js = StreamPackages.DIR;
         launch("js", "node", js.resolve("kills.js").toString(), urls.get(0), urls.get(1), urls.get(2));
         launch(
                 "py",

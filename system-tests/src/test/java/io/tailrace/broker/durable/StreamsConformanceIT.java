@@ -25,9 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 final class StreamsConformanceIT {
 
-    static final Path SUITE = Path.of("..", "websocket-gateway", "streams", "src", "test", "js")
-            .toAbsolutePath()
-            .normalize();
     private static final int TESTS = 250;
 
     @TempDir
@@ -35,15 +32,7 @@ final class StreamsConformanceIT {
 
     @BeforeAll
     static void install() throws Exception {
-        Path installed = SUITE.resolve("node_modules/.package-lock.json");
-        if (!Files.exists(installed)
-                || Files.getLastModifiedTime(installed)
-                                .compareTo(Files.getLastModifiedTime(SUITE.resolve("package-lock.json")))
-                        < 0) {
-            assertThat(run(new ProcessBuilder("npm", "ci", "--silent", "--no-audit", "--no-fund")
-                            .redirectError(ProcessBuilder.Redirect.INHERIT)))
-                    .isZero();
-        }
+        StreamPackages.install();
     }
 
     @Test
@@ -65,7 +54,9 @@ final class StreamsConformanceIT {
                 NewTopic topic = new NewTopic("streams", Map.of(0, List.of(2, 3), 1, List.of(3, 2)))
                         .configs(Map.of(StreamTopics.KEY, "true"));
                 cluster.eventually(
-                        () -> admin.createTopics(List.of(topic)).all().get(30, TimeUnit.SECONDS));
+                        () -> assertThat(admin.describeCluster().nodes().get(30, TimeUnit.SECONDS))
+                                .hasSize(3));
+                admin.createTopics(List.of(topic)).all().get();
             }
             cluster.eventually(() -> assertThat(new StreamClient(port)
                             .put("first", "text/plain", "")
@@ -113,7 +104,7 @@ final class StreamsConformanceIT {
     }
 
     private static int run(ProcessBuilder command) throws Exception {
-        Process process = command.directory(SUITE.toFile()).start();
+        Process process = command.directory(StreamPackages.DIR.toFile()).start();
         try {
             return process.waitFor();
         } finally {

@@ -241,8 +241,10 @@ final class SharedAddressIT {
         }
         String metrics = metrics(1);
         assertThat(value(metrics, "tailrace_relay_connections")).isEqualTo(2);
-        assertThat(value(metrics, "tailrace_relay_bytes_total{direction=\"in\"}")).isPositive();
-        assertThat(value(metrics, "tailrace_relay_bytes_total{direction=\"out\"}")).isPositive();
+        assertThat(value(metrics, "tailrace_relay_bytes_total{direction=\"in\"}"))
+                .isPositive();
+        assertThat(value(metrics, "tailrace_relay_bytes_total{direction=\"out\"}"))
+                .isPositive();
     }
 
     /** This is what {@code kubectl port-forward} does: every port leads to one node. */
@@ -553,7 +555,8 @@ final class SharedAddressIT {
     /** Returns metrics that were taken after this call began. */
     private static String metrics(int node) throws Exception {
         Thread.sleep(SCRAPE_CACHE_MS);
-        return Http.get("http://127.0.0.1" + node + ":" + HTTP_PORT + "/metrics").body();
+        return Http.get("http://127.0.0.1" + node + ":" + HTTP_PORT + "/metrics")
+                .body();
     }
 
     private static double value(String metrics, String name) {
