@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import static io.tailrace.support.Eventually.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.schemas.AvroOrders;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
+import io.tailrace.support.LiveFiles;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -293,11 +294,10 @@ final class DamagedStateIT {
     }
 
     private static Path firstSegment(Path data, String topic) throws IOException {
-        try (Stream<Path> files = Files.walk(data)) {
-            return files.filter(it -> it.endsWith(Path.of(topic + "-0", "00000000000000000000.log")))
-                    .findFirst()
-                    .orElseThrow();
-        }
+        return LiveFiles.below(data).stream()
+                .filter(it -> it.endsWith(Path.of(topic + "-0", "00000000000000000000.log")))
+                .findFirst()
+                .orElseThrow();
     }
 
     /** Returns where the last copy of the topic's target begins in its first segment, or -1. */

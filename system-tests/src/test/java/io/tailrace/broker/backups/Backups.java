@@ -12,6 +12,7 @@ import io.tailrace.broker.command.Commands;
 import io.tailrace.broker.store.DirectoryStore;
 import io.tailrace.broker.store.ObjectStore;
 import io.tailrace.client.cli.CommandLine;
+import io.tailrace.support.LiveFiles;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -110,9 +111,7 @@ public record Backups(Path place) {
     }
 
     static List<Path> files(Path root) throws IOException {
-        try (Stream<Path> all = Files.walk(root)) {
-            return all.filter(Files::isRegularFile).sorted().toList();
-        }
+        return LiveFiles.below(root);
     }
 
     static void copy(Path from, Path to) throws IOException {

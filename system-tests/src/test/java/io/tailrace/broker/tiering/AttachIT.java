@@ -88,7 +88,7 @@ final class AttachIT {
             node.restart();
             assertThat(tiering(node, "attach", "--all")).contains("events is attached already", "exit 0");
             assertThat(read(node, EVENTS)).isEqualTo(numbers(10, 61));
-            assertThat(tiering(node, "status")).endsWith("exit 0");
+            assertThat(Stores.status(node)).endsWith("exit 0");
         }
         String second = Stores.folders(store()).stream()
                 .filter(it -> !it.equals(first))
@@ -145,7 +145,7 @@ final class AttachIT {
             eventually(() -> assertThat(Stores.files(store()))
                     .noneMatch(file -> file.toString().contains(drillId.toString())));
             assertThat(read(old, EVENTS)).isEqualTo(numbers(0, 13));
-            assertThat(tiering(old, "status")).endsWith("exit 0");
+            assertThat(Stores.status(old)).endsWith("exit 0");
         }
     }
 

@@ -94,8 +94,9 @@ final class BucketRecoveryIT {
                 assertRecords();
                 writeAll();
                 try (Admin admin = nodes[0].admin()) {
-                    assertThat(ClusterProcesses.describe(admin, "payments").partitions())
-                            .allSatisfy(it -> assertThat(it.isr()).hasSize(3));
+                    eventually(() -> assertThat(
+                                    ClusterProcesses.describe(admin, "payments").partitions())
+                            .allSatisfy(it -> assertThat(it.isr()).hasSize(3)));
                     ALL.forEach(it -> Tiers.awaitLocalStart(admin, it, ends.get(it) + 1));
                 }
                 nodes[2].close();

@@ -53,7 +53,7 @@ final class EarlierStoreIT {
             assertThat(read(node, ORDERS)).isEqualTo(records(END, false));
             assertThat(read(node, ORDERS, COMMITTED)).isEqualTo(records(END, true));
             Stores.awaitDescribed(node, ORDERS, TIERED_END);
-            assertThat(tiering(node, "status")).endsWith("exit 0");
+            assertThat(Stores.status(node)).endsWith("exit 0");
         }
         assertThat(Stores.files(dir.resolve("store"))).containsAll(objects);
 

@@ -17,6 +17,7 @@ import io.tailrace.support.FreePorts;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
@@ -82,10 +84,11 @@ final class StoreChangesIT {
             int first = controller(admin);
             int second = 3 - first;
             restart(first, changing);
-            while (controller(admin) != first) {
+            // Only a controller with the new secret reports the wait, and any election may choose the other node.
+            String waiting = "when the nodes [" + second + "] run";
+            while (!awaitStatusOf(admin, first, waiting)) {
                 restart(second, old);
             }
-            eventually(() -> assertThat(tiering(nodes[0], "status")).contains("when the nodes [" + second + "] run"));
             write(nodes[0], EVENTS, 13, 19);
             awaitLocalStart(admin, EVENTS, 18);
             backups.awaitPoint();
@@ -196,6 +199,18 @@ final class StoreChangesIT {
         return leader.get();
     }
 
+    /** Waits until the status has a text. Returns false once another node is the controller. */
+    private boolean awaitStatusOf(Admin admin, int controller, String text) {
+        AtomicBoolean isController = new AtomicBoolean();
+        eventually(() -> {
+            isController.set(controller(admin) == controller);
+            if (isController.get()) {
+                assertThat(tiering(nodes[0], "status")).contains(text);
+            }
+        });
+        return isController.get();
+    }
+
     private Path store() {
         return dir.resolve("store");
     }
@@ -203,9 +218,13 @@ final class StoreChangesIT {
     private List<Path> plainObjects() throws IOException {
         List<Path> plain = new ArrayList<>();
         for (Path file : Stores.files(store())) {
-            if (!file.toString().endsWith(".tmp")
-                    && Files.readString(file, StandardCharsets.ISO_8859_1).contains("value-")) {
-                plain.add(file);
+            try {
+                if (!file.toString().endsWith(".tmp")
+                        && Files.readString(file, StandardCharsets.ISO_8859_1).contains("value-")) {
+                    plain.add(file);
+                }
+            } catch (NoSuchFileException deleted) {
+                // The nodes replace descriptions and notes at any time.
             }
         }
         return plain;

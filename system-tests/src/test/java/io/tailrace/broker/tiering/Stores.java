@@ -8,6 +8,7 @@ import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.backups.Backups;
 import io.tailrace.broker.command.Commands;
 import io.tailrace.support.Eventually;
+import io.tailrace.support.LiveFiles;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -32,6 +33,13 @@ final class Stores {
     static String tiering(BrokerFixture node, String... words) {
         return Backups.command(
                 node, Stream.concat(Stream.of("tiering"), Stream.of(words)).toArray(String[]::new));
+    }
+
+    /** Returns the first status that is complete. A node that has just started must read its store first. */
+    static String status(BrokerFixture node) {
+        return Eventually.await()
+                .pollDelay(Duration.ZERO)
+                .until(() -> tiering(node, "status"), status -> !status.contains("not complete yet"));
     }
 
     /** Runs {@code tailrace tiering list} without a cluster. */
@@ -77,9 +85,7 @@ final class Stores {
     }
 
     static List<Path> files(Path root) throws IOException {
-        try (Stream<Path> all = Files.walk(root)) {
-            return all.filter(Files::isRegularFile).sorted().toList();
-        }
+        return LiveFiles.below(root);
     }
 
     static List<String> folders(Path store) throws IOException {

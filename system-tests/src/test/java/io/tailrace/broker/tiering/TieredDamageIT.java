@@ -62,7 +62,9 @@ final class TieredDamageIT {
             awaitLocalStart(admin, EVENTS, 57);
             assertThat(objects()).hasSize(19);
             assertThat(read(node, EVENTS)).isEqualTo(numbers(0, 58));
-            assertThat(Backups.command(node, "tiering", "status")).endsWith("exit 0");
+            // A sweep may report an object that was repaired after its listing, until the next check.
+            eventually(
+                    () -> assertThat(Backups.command(node, "tiering", "status")).endsWith("exit 0"));
         }
     }
 
@@ -250,10 +252,9 @@ final class TieredDamageIT {
     }
 
     private List<Path> objects() throws IOException {
-        try (Stream<Path> files = Files.walk(dir.resolve("store"))) {
-            return files.filter(it -> it.getFileName().toString().matches("\\d{20}-[^.]*"))
-                    .toList();
-        }
+        return Stores.files(dir.resolve("store")).stream()
+                .filter(it -> it.getFileName().toString().matches("\\d{20}-[^.]*"))
+                .toList();
     }
 
     private Path object(long endOffset) throws IOException {

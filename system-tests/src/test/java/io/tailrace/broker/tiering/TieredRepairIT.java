@@ -103,14 +103,20 @@ final class TieredRepairIT {
     @Test
     void eachStoreRepairsAnySingleObjectOfTheOther() throws Exception {
         Random random = new Random(SEED);
-        try (BrokerFixture node = start(backups().settings("remote.storage.sweep.interval.ms", "1000"));
+        try (BrokerFixture node = start(backups().settings());
                 Admin admin = node.admin()) {
             node.topic("events", 1, topicSettings());
             List<Integer> committed = writeTransactions(node, random);
             awaitLocalStart(admin, EVENTS, offset(admin, EVENTS, OffsetSpec.latest()) - 12);
+            // A reader meets the damage only of objects whose records have left the node.
+            List<Path> objects = objects();
+            awaitLocalStart(
+                    admin,
+                    EVENTS,
+                    Long.parseLong(objects.getLast().getFileName().toString().substring(0, 20)));
             backups().awaitPoint();
 
-            for (Path object : some(objects(), random)) {
+            for (Path object : some(objects, random)) {
                 byte[] original = Files.readAllBytes(object);
                 damage(object, random);
                 node.restart(); // empties the cache of downloads
@@ -355,9 +361,9 @@ final class TieredRepairIT {
     }
 
     private List<Path> files(String folder, String pattern) throws IOException {
-        try (Stream<Path> files = Files.walk(dir.resolve(folder))) {
-            return files.filter(it -> it.toString().matches(pattern)).sorted().toList();
-        }
+        return Stores.files(dir.resolve(folder)).stream()
+                .filter(it -> it.toString().matches(pattern))
+                .toList();
     }
 
     private static void flipBit(Path file, int position) throws IOException {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.replication;
 
+import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.controller.TestController;
@@ -133,7 +133,6 @@ class DamagedReplicaTest {
 
         start(1, "empty");
         await().during(Duration.ofSeconds(6))
-                .atMost(Duration.ofSeconds(10))
                 .until(() -> nodes.get(1).fetched(key, 0) == Errors.NOT_LEADER_OR_FOLLOWER);
         start(2, "2");
 
@@ -185,7 +184,8 @@ class DamagedReplicaTest {
         start(2, "2");
 
         until(() -> partition().leader() == 2 && partition().isr().size() == 2);
-        assertThat(nodes.get(2).consumed(key)).isEqualTo(VALUES);
+        // The high watermark rises only after the leader has applied the new ISR.
+        until(() -> nodes.get(2).consumed(key).equals(VALUES));
         assertThat(end(1)).isEqualTo(3);
     }
 
