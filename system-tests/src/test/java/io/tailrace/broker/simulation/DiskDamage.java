@@ -21,7 +21,15 @@ final class DiskDamage {
 
     private static final int MARKER_TYPE_FROM_END = 9;
 
-    private record ChangedByte(Path file, long position, byte value) {}
+    /** A log that has not grown for this long has no writer. */
+    private static final long IDLE_MS = 60_000;
+
+    private record ChangedByte(Path file, long bit, byte value) {
+
+        long position() {
+            return bit / 8;
+        }
+    }
 
     private final SimCluster cluster;
     private final SplittableRandom random;
@@ -85,7 +93,7 @@ final class DiskDamage {
         cluster.oracle.onDamage(victim);
         disk().flipBit(file, bit);
         if (file.toString().endsWith(".log")) {
-            inSegments.add(new ChangedByte(file, bit / 8, read(file, bit / 8)));
+            inSegments.add(new ChangedByte(file, bit, read(file, bit / 8)));
         }
     }
 
@@ -157,8 +165,8 @@ final class DiskDamage {
     List<String> unrepaired() {
         inSegments.removeIf(it -> victim.isRetired()
                 || !disk().exists(it.file)
-                || disk().size(it.file) <= it.position
-                || read(it.file, it.position) != it.value);
+                || disk().size(it.file) <= it.position()
+                || read(it.file, it.position()) != it.value);
         return inSegments.stream().map(ChangedByte::toString).toList();
     }
 
@@ -171,6 +179,25 @@ final class DiskDamage {
                                 .limit(1)
                                 .anyMatch(it.file::equals)))
                 .toList();
+    }
+
+    /** Undoes the changed bits in active segments that no client writes to, because nothing closes or reads these. */
+    void undoInIdleSegments() {
+        unrepaired();
+        for (ChangedByte changed : inSegments) {
+            ByteBuffer before = ReplicaFiles.read(victim, changed.file).buffer();
+            cluster.scheduler.afterMs(IDLE_MS, () -> {
+                boolean isIdle = withDamagedActiveSegment().stream()
+                                .map(partition ->
+                                        ReplicaFiles.segments(victim, partition).getLast())
+                                .anyMatch(changed.file::equals)
+                        && ReplicaFiles.read(victim, changed.file).buffer().equals(before);
+                if (isIdle && inSegments.remove(changed)) {
+                    cluster.count("changed bits in idle segments");
+                    disk().flipBit(changed.file, changed.bit);
+                }
+            });
+        }
     }
 
     private byte read(Path path, long position) {

@@ -267,6 +267,7 @@ public final class Simulation {
                 .distinct()
                 .filter(topic -> topic.startsWith("_") || topic.equals(Plan.BULK))
                 .forEach(this::useSmallSegments);
+        cluster.diskDamage.undoInIdleSegments();
         await("a damaged segment is not repaired", cluster.diskDamage::unrepaired);
     }
 
