@@ -5,8 +5,8 @@ import static io.tailrace.broker.backups.Backups.command;
 import static io.tailrace.broker.durable.StreamClient.TEXT;
 import static io.tailrace.broker.durable.StreamClient.offset;
 import static io.tailrace.broker.durable.StreamClient.producer;
+import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.backups.Backups;
