@@ -342,6 +342,7 @@ public final class ShardLog implements AutoCloseable {
         if (!ticket.promises().isEmpty()) {
             checkpoints.outdated();
         }
+        ticket.reportSyncMethod();
         if (isBackground) {
             ticket.finishWork();
         } else if (ticket.lackedRoom()) {

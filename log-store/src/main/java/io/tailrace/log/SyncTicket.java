@@ -159,6 +159,10 @@ public final class SyncTicket {
     /** Runs the completion callbacks on the shard thread, after a successful sync. */
     void finishWork() {
         works.forEach(work -> work.done.run());
+    }
+
+    /** Tells each log directory whether one call has synced its files, which decides the cost of bypassing the journal. */
+    void reportSyncMethod() {
         together.forEach(LogDirectory::syncsTogether);
     }
 

@@ -86,6 +86,18 @@ class SyncTicketTest {
         assertThat(policy.takes(60_000, 60_000, 1, true)).as("a small turn").isTrue();
     }
 
+    @Test
+    void aSyncThatAppendsWaitForShowsThatOneCallSyncsAllFiles() {
+        SyncTicket ticket = writeToAll();
+        LogDirectory logDir = shard.partitions().iterator().next().logDir();
+        assertThat(logDir.journals(60_000, 720_000, 12)).isTrue();
+
+        ticket.sync(together(files -> files.forEach(DiskFile::sync)));
+        shard.onSynced(ticket);
+
+        assertThat(logDir.journals(60_000, 720_000, 12)).isFalse();
+    }
+
     private SyncTicket.Spread together(Consumer<List<DiskFile>> sync) {
         return new SyncTicket.Spread() {
             @Override
