@@ -4,6 +4,7 @@ package io.tailrace.log;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.journal.Journal;
+import io.tailrace.log.journal.JournalBypass;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Comparator;
@@ -31,6 +32,7 @@ final class LogDirectory {
     private boolean syncsTogether;
     private boolean lastSyncedTogether;
     private final Journal<PartitionLog> journal;
+    private final JournalBypass bypass;
     private final OldJournals oldJournals;
 
     LogDirectory(Disk disk, LogDirectories.Listing listing, ShardLogConfig config, long firstSequence) {
@@ -39,6 +41,7 @@ final class LogDirectory {
         this.oldJournals = listing.journals();
         this.minFreeBytes = Math.max(config.minFreeBytes(), disk.reservedBytes(path));
         this.journal = new Journal<>(disk, path, config.shard(), firstSequence, config.journal());
+        this.bypass = new JournalBypass(config.journal());
     }
 
     /** Returns the online directory with the fewest partitions. */
@@ -67,12 +70,18 @@ final class LogDirectory {
         lastSyncedTogether = together;
     }
 
-    /**
-     * Returns true if a partition's pending batches should be made durable through the journal, instead of by syncing
-     * their segment.
-     */
-    boolean journals(long logBytes, long turnBytes, int logs) {
+    /** Returns true if a partition's pending batches are small enough for the journal. */
+    boolean isSmall(long logBytes, long turnBytes, int logs) {
         return journal.policy().takes(logBytes, turnBytes, logs, syncsTogether);
+    }
+
+    JournalBypass bypass() {
+        return bypass;
+    }
+
+    /** Records that all writes so far were handed to a sync. */
+    void endRound() {
+        bypass.endRound(syncsTogether);
     }
 
     /** Marks the journal files of earlier starts as reusable, if no partition needs their entries any more. */

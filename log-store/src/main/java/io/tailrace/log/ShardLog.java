@@ -261,6 +261,7 @@ public final class ShardLog implements AutoCloseable {
         }
         state.journaled().clear();
         for (LogDirectory logDir : logDirs) {
+            logDir.endRound();
             List<SharedFile> written = logDir.journal().drain();
             if (!written.isEmpty()) {
                 ticket.files(logDir).addAll(written);

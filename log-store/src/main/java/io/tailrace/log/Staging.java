@@ -8,6 +8,7 @@ import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.disk.StorageException.Kind;
 import io.tailrace.log.epoch.LeaderEpochs;
 import io.tailrace.log.journal.Journal;
+import io.tailrace.log.journal.JournalBypass;
 import io.tailrace.log.producer.CompletedTransaction;
 import io.tailrace.log.producer.TransactionTerms;
 import io.tailrace.log.recovery.LoadedLog;
@@ -35,6 +36,9 @@ final class Staging {
     private final List<ByteBuffer> batches = new ArrayList<>(0);
     private final List<AbortedTransaction> aborts = new ArrayList<>(0);
     private int bytes;
+
+    /** The last {@linkplain JournalBypass#round round} in which the log had a small append. */
+    private long smallRound = -1;
 
     Staging(LogState state) {
         this.state = state;
@@ -159,7 +163,9 @@ final class Staging {
                 if (!log.logDir().equals(logDir)) {
                     continue;
                 }
-                if (staging.isJournalable() && logDir.journals(staging.bytes, turnBytes, staged.size())) {
+                boolean isSmall = logDir.isSmall(staging.bytes, turnBytes, staged.size());
+                staging.count(logDir.bypass(), isSmall);
+                if (isSmall && !logDir.bypass().isOn() && staging.isJournalable()) {
                     small.add(staging);
                     smallBytes += staging.bytes;
                 } else {
@@ -175,6 +181,19 @@ final class Staging {
         }
         staged.forEach(log -> log.staging().clear());
         assert staged.stream().allMatch(log -> log.state().checkInvariants());
+    }
+
+    /** Adds the staged batches to the current round, if they need its sync. */
+    private void count(JournalBypass bypass, boolean isSmall) {
+        if (!state.config().flush().syncsEveryBatch()) {
+            return;
+        }
+        if (isSmall) {
+            bypass.addSmall(bytes, smallRound != bypass.round());
+            smallRound = bypass.round();
+        } else {
+            bypass.addLarge();
+        }
     }
 
     /**

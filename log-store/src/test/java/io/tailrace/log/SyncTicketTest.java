@@ -90,12 +90,12 @@ class SyncTicketTest {
     void aSyncThatAppendsWaitForShowsThatOneCallSyncsAllFiles() {
         SyncTicket ticket = writeToAll();
         LogDirectory logDir = shard.partitions().iterator().next().logDir();
-        assertThat(logDir.journals(60_000, 720_000, 12)).isTrue();
+        assertThat(logDir.isSmall(60_000, 720_000, 12)).isTrue();
 
         ticket.sync(together(files -> files.forEach(DiskFile::sync)));
         shard.onSynced(ticket);
 
-        assertThat(logDir.journals(60_000, 720_000, 12)).isFalse();
+        assertThat(logDir.isSmall(60_000, 720_000, 12)).isFalse();
     }
 
     private SyncTicket.Spread together(Consumer<List<DiskFile>> sync) {

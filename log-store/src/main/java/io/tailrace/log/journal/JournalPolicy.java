@@ -37,4 +37,20 @@ public record JournalPolicy(int fileBytes, int maxLogBytes, int maxTurnBytes, in
     public boolean takes(long logBytes, long turnBytes, int logs, boolean syncsTogether) {
         return takes(syncsTogether && turnBytes > maxTurnBytes ? 2 * logBytes : logBytes, turnBytes, logs);
     }
+
+    /**
+     * Returns the cost that one round of syncs saves if its small appends bypass the journal, in bytes. It is negative if
+     * the journal is cheaper.
+     *
+     * <p>The journal writes the appends a second time. Without it, the round waits for a commit of the file system, which
+     * costs as much as {@code maxTurnBytes}. Each segment adds an operation, a partly filled block and metadata. These cost
+     * as much as {@code maxLogBytes}, or a quarter of that if one call syncs all segments.
+     *
+     * @param hasLarge true if the round syncs other segments, and so pays for the commit either way
+     */
+    public long directSaving(long smallBytes, int smallLogs, boolean hasLarge, boolean syncsTogether) {
+        long commitCost = hasLarge ? 0 : maxTurnBytes;
+        long segmentCost = syncsTogether ? maxLogBytes / 4 : maxLogBytes;
+        return smallBytes - commitCost - smallLogs * segmentCost;
+    }
 }
