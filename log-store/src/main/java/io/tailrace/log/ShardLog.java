@@ -244,6 +244,9 @@ public final class ShardLog implements AutoCloseable {
         if (inFlight != null || (state.unsynced().isEmpty() && state.journaled().isEmpty() && !checkpoints.isDue())) {
             return new TurnEnd(emptyTicket, failures);
         }
+        for (LogDirectory logDir : logDirs) {
+            padJournal(logDir, failures);
+        }
         SyncTicket ticket = new SyncTicket(disk);
         for (PartitionLog log : List.copyOf(state.unsynced())) {
             if (all && isFull(ticket)) {
@@ -274,6 +277,23 @@ public final class ShardLog implements AutoCloseable {
             inFlight = ticket;
         }
         return new TurnEnd(ticket, failures);
+    }
+
+    private void padJournal(LogDirectory logDir, List<LogFailure> failures) {
+        if (logDir.fault() != null) {
+            return;
+        }
+        try {
+            logDir.journal().pad();
+        } catch (StorageException e) {
+            // A full disk costs no append, because the journal already has them all.
+            if (e.kind() != Kind.NO_SPACE) {
+                logDir.fail(e);
+                logs.values().stream()
+                        .filter(log -> log.logDir().equals(logDir))
+                        .forEach(log -> failures.add(new LogFailure(log.topicPartition(), e)));
+            }
+        }
     }
 
     /**

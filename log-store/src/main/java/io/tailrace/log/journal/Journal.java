@@ -64,6 +64,12 @@ public final class Journal<L> {
      */
     private static final int ZEROS_BYTES = 32 << 10;
 
+    /**
+     * Syncs of more blocks than this are not {@linkplain #pad padded}. Padding saves half a block on average, which would
+     * not be worth its write.
+     */
+    private static final int MAX_PADDED_BLOCKS = 3;
+
     private enum State {
         /** The file does not exist yet, or is being filled with zeros. */
         UNPREPARED,
@@ -113,6 +119,11 @@ public final class Journal<L> {
     private long nextSequence;
     private @Nullable Slot active;
 
+    /** The bytes that were written since the last {@link #drain}. */
+    private long unsyncedBytes;
+
+    private final ByteBuffer padding;
+
     /**
      * The write position in the active journal file, and the time, when the last background round of segment syncs
      * began.
@@ -131,6 +142,7 @@ public final class Journal<L> {
         this.directory = directory;
         this.policy = policy;
         this.nextSequence = firstSequence;
+        this.padding = ByteBuffer.allocateDirect(policy.blockBytes());
         for (int i = 0; i < FILES; i++) {
             slots.add(new Slot(directory.resolve(JournalFiles.name(firstSequence, shard, i))));
         }
@@ -282,8 +294,40 @@ public final class Journal<L> {
             bytes += JournalEntry.HEADER_BYTES + append.bytes();
             slot.coverage.put(append.log(), append.endOffset());
         }
+        writeGathered(slot, slot.file, count, bytes);
+    }
+
+    /**
+     * Fills the rest of the current block with an entry of no partition, if the next sync would probably not fit into it.
+     * That sync then starts in a new block, and the device does not get this one again. Call it before {@link #drain}.
+     *
+     * @throws StorageException as {@link #write} does; the earlier entries stay valid
+     */
+    public void pad() {
+        Slot slot = active;
+        if (slot == null || slot.file == null) {
+            return;
+        }
+        if (slot.coverage.size() > BYTES_PER_LOG_DIVISOR / SYNC_ROUNDS) {
+            return; // so many segments are synced only when the file is full, and padding would fill it sooner
+        }
+        int blockBytes = policy.blockBytes();
+        int rest = Math.floorMod(-slot.position, blockBytes);
+        boolean pays = unsyncedBytes > rest && unsyncedBytes <= MAX_PADDED_BLOCKS * blockBytes;
+        if (!pays || rest < JournalEntry.HEADER_BYTES || slot.position + rest > policy.fileBytes()) {
+            return;
+        }
+        ByteBuffer zeros = padding.clear().slice(JournalEntry.HEADER_BYTES, rest - JournalEntry.HEADER_BYTES);
+        JournalEntry.writeHeader(
+                padding, nextSequence++, Uuid.ZERO_UUID, JournalEntry.NO_PARTITION, 0, 0, List.of(zeros), crc);
+        gather[0] = padding.position(0).limit(rest);
+        writeGathered(slot, slot.file, 1, rest);
+        roundStart += rest; // padding gives the segments nothing to sync
+    }
+
+    private void writeGathered(Slot slot, SharedFile file, int count, int bytes) {
         try {
-            slot.file.file().write(gather, count, slot.position);
+            file.file().write(gather, count, slot.position);
         } catch (StorageException e) {
             // Stop using this file. The failed write may have left a gap, and recovery reads no entries after one.
             slot.state = State.FULL;
@@ -294,6 +338,7 @@ public final class Journal<L> {
         }
         slot.position += bytes;
         slot.written = true;
+        unsyncedBytes += bytes;
     }
 
     private void ensure(int entries, int buffers) {
@@ -310,6 +355,7 @@ public final class Journal<L> {
      * them.
      */
     public List<SharedFile> drain() {
+        unsyncedBytes = 0;
         List<SharedFile> files = new ArrayList<>(0);
         for (Slot slot : slots) {
             SharedFile file = slot.file;

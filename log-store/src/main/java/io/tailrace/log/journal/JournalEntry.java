@@ -41,6 +41,9 @@ public record JournalEntry(
 
     static final int HEADER_BYTES = 52;
 
+    /** The partition of an entry that only {@linkplain Journal#pad fills a block}. */
+    static final int NO_PARTITION = -1;
+
     private static final int CRC_AT = 4;
     private static final int SEQUENCE_AT = 8;
 

@@ -73,6 +73,7 @@ public final class JournalFiles {
         files.sort(Comparator.comparingLong(entries -> entries.getFirst().sequence()));
         List<JournalEntry> all = new ArrayList<>();
         files.forEach(all::addAll);
+        all.removeIf(entry -> entry.partition() == JournalEntry.NO_PARTITION);
         return all;
     }
 

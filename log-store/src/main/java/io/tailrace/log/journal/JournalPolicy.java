@@ -20,6 +20,11 @@ public record JournalPolicy(int fileBytes, int maxLogBytes, int maxTurnBytes, in
         return fileBytes > 0;
     }
 
+    /** Returns the unit in which a sync is assumed to write a journal file: 4 KiB, or an eighth of a tiny file. */
+    int blockBytes() {
+        return Math.min(4096, fileBytes / 8);
+    }
+
     /**
      * Returns true if a partition's batches should go through the journal, assuming that each segment would otherwise
      * need its own sync.
