@@ -76,6 +76,7 @@ final class ClusterPort implements ClusterLinks {
         }
         PeerVerticle peers =
                 new PeerVerticle(cluster.listener().orElseThrow(), new PeerSecret(cluster.secret()), tls.get());
+        LinkReplicaTransport.Nodes.announce(peers, config.node().shards());
         ClusterFormation formation =
                 new ClusterFormation(vertx, peers, membership.endpoints(), cluster.bootstrap(), cluster.beginNodes());
         formation.onGreeting(membership::greeted);

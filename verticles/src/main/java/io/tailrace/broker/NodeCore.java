@@ -273,8 +273,7 @@ public final class NodeCore {
                 config.storage().scrub().rules().maxBytesPerSecond(),
                 config.cluster().moveBytesPerSecond(),
                 racks);
-        return vertx.deployVerticle(new ReplicaServerVerticle(replicaDeps))
-                .onSuccess(deployed::accept)
+        return ReplicaServerVerticle.deploy(vertx, replicaDeps, deployed)
                 .compose(serving -> vertx.deployVerticle(new ReplicaFetcherVerticle(replicaDeps)))
                 .onSuccess(deployed::accept);
     }

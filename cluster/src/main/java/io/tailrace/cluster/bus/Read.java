@@ -79,7 +79,7 @@ public record Read(
      * The follower that fetches. Its offsets report how much it has written and synced.
      *
      * @param fetch identifies the fetch in the follower's session; null without a session. In a session, the request
-     *     lists only the partitions whose fetch position has changed. It goes to every shard, and the reply covers all
+     *     lists only the partitions whose fetch position has changed. It goes to every shard of the session, and the reply covers all
      *     partitions of the session that have new data
      */
     public record Follower(int nodeId, long brokerEpoch, @Nullable FetchNumber fetch) {

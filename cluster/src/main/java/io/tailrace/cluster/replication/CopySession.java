@@ -43,6 +43,20 @@ public final class CopySession {
     private int number;
     private long beganAtMs;
 
+    public CopySession() {
+        this(0);
+    }
+
+    /** @param firstSession above each session id that this process has used for the same shards of the leader */
+    public CopySession(long firstSession) {
+        this.session = firstSession;
+    }
+
+    /** Returns a session id above all that this object has used so far. */
+    public long unusedSession() {
+        return session + 1;
+    }
+
     /** Returns the session id and sequence number for the next fetch. */
     public FetchNumber next(long nowMs) {
         if (number == 0) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * also lets in-sync replicas pass, but counts their bytes. Here they are not counted, so the moving replicas get the
  * whole rate.
  *
- * <p>Confined to one context.
+ * <p>Not thread-safe.
  */
 public final class ReplicationThrottle {
 

@@ -69,7 +69,7 @@ final class SimNode implements ClusterLinks {
         this.startedMs = cluster.scheduler.nowMs();
         this.vertx = SimVertx.create(process);
         this.main = vertx.createEventLoopContext();
-        this.streams = new SimStreams(cluster, process, vertx);
+        this.streams = new SimStreams(cluster, process, vertx, config.node().shards());
         this.metadataLog = cluster.quorum.newReplica(process);
         process.addExitListener(() -> cluster.scheduler.afterNanos(0, exited::complete));
     }

@@ -4,6 +4,7 @@ package io.tailrace.broker.simulation;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoop;
 import io.netty.channel.RecvByteBufAllocator;
+import io.tailrace.broker.replication.Lane;
 import io.tailrace.broker.replication.ReplicaStreams;
 import io.tailrace.broker.simulation.platform.Network;
 import io.tailrace.broker.simulation.platform.SimChannel;
@@ -13,7 +14,8 @@ import io.vertx.core.Promise;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
 
 /** The replication streams of one node, over the simulated network. */
 final class SimStreams implements ReplicaStreams {
@@ -24,9 +26,12 @@ final class SimStreams implements ReplicaStreams {
     private final SimProcess process;
     private final VertxInternal vertx;
     private final EventLoop acceptLoop;
-    private Consumer<ChannelHandlerContext> acceptor;
+    private final int shardCount;
+    private Function<Lane, EventLoop> loops;
+    private BiConsumer<ChannelHandlerContext, Lane> acceptor;
 
-    SimStreams(SimCluster cluster, SimProcess process, VertxInternal vertx) {
+    SimStreams(SimCluster cluster, SimProcess process, VertxInternal vertx, int shardCount) {
+        this.shardCount = shardCount;
         this.cluster = cluster;
         this.process = process;
         this.vertx = vertx;
@@ -34,23 +39,37 @@ final class SimStreams implements ReplicaStreams {
     }
 
     @Override
-    public Future<ChannelHandlerContext> connect(int nodeId, RecvByteBufAllocator reads, long timeoutMs) {
+    public Future<Integer> shardCount(int nodeId, long timeoutMs) {
+        SimStreams server = cluster.host(nodeId).orElseThrow().node().streams();
+        Network.Socket socket = cluster.network.connect(process, server.process, STALL_TIMEOUT_MS);
+        Promise<Integer> response = vertx.getOrCreateContext().promise();
+        socket.onClosed(() -> response.tryFail("node " + nodeId + " has refused the connection"));
+        socket.send(
+                0,
+                () -> server.acceptLoop.execute(
+                        () -> socket.peer().send(0, () -> response.tryComplete(server.shardCount))));
+        return response.future().timeout(timeoutMs, TimeUnit.MILLISECONDS).onComplete(done -> socket.close());
+    }
+
+    @Override
+    public Future<ChannelHandlerContext> connect(int nodeId, Lane lane, RecvByteBufAllocator reads, long timeoutMs) {
         ContextInternal caller = vertx.getOrCreateContext();
         SimStreams server = cluster.host(nodeId).orElseThrow().node().streams();
         Network.Socket socket = cluster.network.connect(process, server.process, STALL_TIMEOUT_MS);
         SimChannel channel = SimChannel.pair(socket);
         Promise<Void> accepted = caller.promise();
         socket.onClosed(() -> accepted.tryFail("node " + nodeId + " has refused the connection"));
-        socket.send(
-                0,
-                () -> server.acceptLoop.execute(() -> {
-                    if (server.acceptor == null) {
-                        socket.peer().close();
-                    } else {
-                        server.acceptor.accept(channel.peer().open(server.acceptLoop));
-                        socket.peer().send(0, accepted::tryComplete);
-                    }
-                }));
+        socket.send(0, () -> {
+            EventLoop loop = server.loops == null ? server.acceptLoop : server.loops.apply(lane);
+            loop.execute(() -> {
+                if (server.acceptor == null) {
+                    socket.peer().close();
+                } else {
+                    server.acceptor.accept(channel.peer().open(loop), lane);
+                    socket.peer().send(0, accepted::tryComplete);
+                }
+            });
+        });
         return accepted.future()
                 .timeout(timeoutMs, TimeUnit.MILLISECONDS)
                 .onFailure(failure -> socket.close())
@@ -58,7 +77,8 @@ final class SimStreams implements ReplicaStreams {
     }
 
     @Override
-    public void accept(Consumer<ChannelHandlerContext> newAcceptor) {
+    public void accept(Function<Lane, EventLoop> newLoops, BiConsumer<ChannelHandlerContext, Lane> newAcceptor) {
+        loops = newLoops;
         acceptor = newAcceptor;
     }
 

@@ -11,7 +11,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 
 /** Takes the channels of relayed connections from Vert.x, and moves them between event loops. */
-final class Channels {
+public final class Channels {
 
     /** Marks a stream that the cluster port has accepted. Its socket and its TLS session are another node's, not the client's. */
     static final AttributeKey<Boolean> ADOPTED = AttributeKey.valueOf(Channels.class, "adopted");
@@ -43,7 +43,7 @@ final class Channels {
     }
 
     /** Moves a paused channel, and runs {@code then} on the new loop. A channel that cannot move is closed before that. */
-    static void move(Channel channel, EventLoop loop, Runnable then) {
+    public static void move(Channel channel, EventLoop loop, Runnable then) {
         if (channel.eventLoop().equals(loop)) {
             then.run();
             return;

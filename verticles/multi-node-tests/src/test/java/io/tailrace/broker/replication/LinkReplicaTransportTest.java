@@ -77,13 +77,14 @@ class LinkReplicaTransportTest {
 
         Future<Answer> fetch(long timeoutMs) {
             Promise<Answer> answer = Promise.promise();
-            context.runOnContext(here ->
-                    transport.fetch(LEADER, fetchOf(timeoutMs), timeoutMs).onComplete(answer));
+            context.runOnContext(here -> transport
+                    .fetch(LEADER, Lane.ALL, fetchOf(timeoutMs), timeoutMs)
+                    .onComplete(answer));
             return answer.future();
         }
 
         void release() {
-            context.runOnContext(here -> transport.release(LEADER, new ReplicaMessage.Release(FOLLOWER)));
+            context.runOnContext(here -> transport.release(LEADER, Lane.ALL, new ReplicaMessage.Release(FOLLOWER)));
         }
     }
 
@@ -129,8 +130,8 @@ class LinkReplicaTransportTest {
         Promise<ReplicaTransport.Service> reachable = Promise.promise();
         leader.context.runOnContext(here -> leader.transport
                 .serve(
-                        LEADER,
-                        fetch -> {
+                        0,
+                        (lane, fetch) -> {
                             serving = Vertx.currentContext();
                             Asked next = new Asked(fetch, Promise.promise());
                             asked.add(next);

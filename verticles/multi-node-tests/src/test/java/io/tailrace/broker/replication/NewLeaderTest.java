@@ -17,8 +17,8 @@ import io.vertx.core.Promise;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
@@ -58,7 +58,7 @@ class NewLeaderTest {
         controller.createTopic("followed", List.of(2, 1), 1);
 
         node.vertx().runOnContext(any -> {
-            LeaderFetcher fetcher = new LeaderFetcher(node.vertx(), deps, 2, new CopyPace(1, 1, 0, 0));
+            LeaderFetcher fetcher = new LeaderFetcher(node.vertx(), deps, 2, Lane.ALL, 0, new CopyPace(1, 1, 0, 0));
             fetcher.wakeUp();
             fetcher.wakeUp();
         });
@@ -111,18 +111,26 @@ class NewLeaderTest {
     private final class SilentLeader implements ReplicaTransport {
 
         @Override
-        public Future<Answer> fetch(int leaderId, ReplicaMessage.Fetch request, long timeoutMs) {
+        public Future<Integer> shardCount(int nodeId) {
+            return Future.succeededFuture(1);
+        }
+
+        @Override
+        public void close(int leaderId, Lane lane) {}
+
+        @Override
+        public Future<Answer> fetch(int leaderId, Lane lane, ReplicaMessage.Fetch request, long timeoutMs) {
             firstFetch.complete(request);
             return Promise.<Answer>promise().future();
         }
 
         @Override
-        public void release(int leaderId, ReplicaMessage.Release release) {}
+        public void release(int leaderId, Lane lane, ReplicaMessage.Release release) {}
 
         @Override
         public Future<Service> serve(
-                int nodeId,
-                Function<ReplicaMessage.Fetch, Future<Answer>> fetches,
+                int laneIndex,
+                BiFunction<Lane, ReplicaMessage.Fetch, Future<Answer>> fetches,
                 Consumer<ReplicaMessage.Release> releases) {
             return Future.failedFuture("node 1 serves no fetches in this test");
         }

@@ -35,6 +35,7 @@ import io.tailrace.log.LogSlice;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -42,7 +43,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigDef;
@@ -56,20 +59,22 @@ final class TestNode implements AutoCloseable {
 
     private static final long REPLICA_LAG_MAX_MS = 1_500;
     private static final int SHARDS = 2;
-    private static final NodeTls TLS = NodeTls.of("a secret of the test", NodeTls.Mode.AUTO);
+    static final NodeTls TLS = NodeTls.of("a secret of the test", NodeTls.Mode.AUTO);
 
     private static final ConfigSchema KEYS =
             ConfigSchema.of(BrokerKeys.defineGroupDefaults(BrokerKeys.defineTopicDefaults(new ConfigDef())));
 
     private final int id;
     private final long replicaLagMaxMs;
-    private final Vertx vertx = Vertx.vertx();
+    private final Vertx vertx =
+            Vertx.vertx(new VertxOptions().setEventLoopPoolSize(4).setPreferNativeTransport(true));
     private final Bus bus;
     private final TestController controller;
     private final Uuid incarnation = Uuid.randomUuid();
     private final FailingDisk disk = new FailingDisk();
+    private final List<PartitionLogVerticle> logs = new ArrayList<>();
     private volatile boolean inTouch = true;
-    private final List<String> deployed = new ArrayList<>();
+    private final List<String> deployed = new CopyOnWriteArrayList<>();
 
     TestNode(int id, Path directory, TestController controller, TestWire wire) {
         this(id, directory, controller);
@@ -87,10 +92,14 @@ final class TestNode implements AutoCloseable {
      * @param replicaLagMaxMs how long a replica may lag behind and still count
      */
     TestNode(int id, Path directory, TestController controller, long replicaLagMaxMs) {
+        this(id, directory, controller, replicaLagMaxMs, SHARDS);
+    }
+
+    TestNode(int id, Path directory, TestController controller, long replicaLagMaxMs, int shards) {
         this.id = id;
         this.replicaLagMaxMs = replicaLagMaxMs;
         this.controller = controller;
-        this.bus = new Bus(vertx, id, SHARDS);
+        this.bus = new Bus(vertx, id, shards);
         LogDirectories directories = LogDirectories.open(disk, directories(directory));
         ShardRules rules = new ShardRules(id, 64, 100, 2, 60_000, 86_400_000, replicaLagMaxMs, true);
         ShardDependencies deps = new ShardDependencies(
@@ -108,9 +117,9 @@ final class TestNode implements AutoCloseable {
                 () -> inTouch,
                 new MovePace(id),
                 Optional.empty());
-        for (int shard = 0; shard < SHARDS; shard++) {
-            deployed.add(await(vertx.deployVerticle(
-                    new PartitionLogVerticle(shard, rules, deps), PartitionLogVerticle.options(shard))));
+        for (int shard = 0; shard < shards; shard++) {
+            logs.add(new PartitionLogVerticle(shard, rules, deps));
+            deployed.add(await(vertx.deployVerticle(logs.getLast(), PartitionLogVerticle.options(shard))));
         }
     }
 
@@ -126,16 +135,22 @@ final class TestNode implements AutoCloseable {
 
     /** Registers the node, and begins to copy by sockets. */
     void join(Map<Integer, PeerAddress> addresses) {
-        PeerVerticle port = new PeerVerticle(addresses.get(id), new PeerSecret("a secret of the test"), TLS);
+        join(addresses, TLS, streams -> streams);
+    }
+
+    /** @param observer wraps the node's connections */
+    void join(Map<Integer, PeerAddress> addresses, NodeTls tls, UnaryOperator<ReplicaStreams> observer) {
+        PeerVerticle port = new PeerVerticle(addresses.get(id), new PeerSecret("a secret of the test"), tls);
+        LinkReplicaTransport.Nodes.announce(port, bus.shardCount());
         deployed.add(await(vertx.deployVerticle(port)));
         LinkReplicaTransport.Nodes nodes =
                 new LinkReplicaTransport.Nodes(port, node -> Optional.ofNullable(addresses.get(node)));
-        join(new LinkReplicaTransport(vertx, nodes), 100 << 20);
+        join(new LinkReplicaTransport(vertx, observer.apply(nodes)), 100 << 20);
     }
 
     private void join(ReplicaTransport transport, long recopyBytesPerSecond) {
         ReplicaDependencies copying = register(transport, recopyBytesPerSecond);
-        deployed.add(await(vertx.deployVerticle(new ReplicaServerVerticle(copying))));
+        await(ReplicaServerVerticle.deploy(vertx, copying, deployed::add));
         deployed.add(await(vertx.deployVerticle(new ReplicaFetcherVerticle(copying))));
     }
 
@@ -310,6 +325,10 @@ final class TestNode implements AutoCloseable {
     BeginVerification.Start beginVerification(PartitionKey partition, long producerId) {
         BeginVerification.Part first = new BeginVerification.Part(partition, producerId, (short) 0, 0);
         return ask(partition, new BeginVerification(List.of(first))).starts().get(0);
+    }
+
+    void runOnShard(PartitionKey partition, Runnable task) {
+        logs.get(shardOf(partition)).context().runOnContext(here -> task.run());
     }
 
     int shardOf(PartitionKey partition) {

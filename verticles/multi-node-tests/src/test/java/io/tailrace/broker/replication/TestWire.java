@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -21,7 +22,7 @@ final class TestWire {
 
     private record Server(
             Context context,
-            Function<ReplicaMessage.Fetch, Future<ReplicaTransport.Answer>> fetches,
+            BiFunction<Lane, ReplicaMessage.Fetch, Future<ReplicaTransport.Answer>> fetches,
             Consumer<ReplicaMessage.Release> releases) {}
 
     /** After so long a node gives up on one that is cut off. Others have all the time that it allows them: the machine may be busy. */
@@ -83,7 +84,15 @@ final class TestWire {
     ReplicaTransport of(int node, Vertx vertx) {
         return new ReplicaTransport() {
             @Override
-            public Future<Answer> fetch(int leaderId, ReplicaMessage.Fetch request, long timeoutMs) {
+            public Future<Integer> shardCount(int nodeId) {
+                return Future.succeededFuture(1); // the wire has one lane
+            }
+
+            @Override
+            public void close(int leaderId, Lane lane) {}
+
+            @Override
+            public Future<Answer> fetch(int leaderId, Lane lane, ReplicaMessage.Fetch request, long timeoutMs) {
                 Context asker = vertx.getOrCreateContext();
                 Promise<Answer> answer = Promise.promise();
                 Server server = servers.get(leaderId);
@@ -91,7 +100,7 @@ final class TestWire {
                 if (isReached) {
                     gate.apply(request)
                             .onComplete(opened -> server.context.runOnContext(arrived -> server.fetches
-                                    .apply(arriving(node, leaderId, request))
+                                    .apply(lane, arriving(node, leaderId, request))
                                     .onSuccess(fetched -> {
                                         bytes.add(ReplicaCodec.sizeBytes(request)
                                                 + ReplicaCodec.sizeBytes(fetched.fetched()));
@@ -117,7 +126,7 @@ final class TestWire {
             }
 
             @Override
-            public void release(int leaderId, ReplicaMessage.Release release) {
+            public void release(int leaderId, Lane lane, ReplicaMessage.Release release) {
                 Server server = servers.get(leaderId);
                 if (server != null && isOpen(leaderId)) {
                     server.context.runOnContext(
@@ -127,13 +136,16 @@ final class TestWire {
 
             @Override
             public Future<Service> serve(
-                    int nodeId,
-                    Function<ReplicaMessage.Fetch, Future<ReplicaTransport.Answer>> fetches,
+                    int laneIndex,
+                    BiFunction<Lane, ReplicaMessage.Fetch, Future<ReplicaTransport.Answer>> fetches,
                     Consumer<ReplicaMessage.Release> releases) {
+                if (laneIndex > 0) {
+                    return Future.succeededFuture(Future::succeededFuture);
+                }
                 Server server = new Server(vertx.getOrCreateContext(), fetches, releases);
-                servers.put(nodeId, server);
+                servers.put(node, server);
                 return Future.succeededFuture(() -> {
-                    servers.remove(nodeId, server);
+                    servers.remove(node, server);
                     return Future.succeededFuture();
                 });
             }

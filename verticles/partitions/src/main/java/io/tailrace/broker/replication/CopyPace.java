@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  * {@value ScalingNodes#RATE_KEY}, and by an operator's throttle (KIP-73). Corrupt logs are copied again at the rate of
  * the scrub ({@code log.scrub.io.max.bytes.per.second}). In-sync replicas are never throttled.
  *
- * <p>The fetchers of a node share one instance, on their context.
+ * <p>The fetchers of a node share one instance. Thread-safe.
  */
 final class CopyPace {
 
@@ -43,7 +43,10 @@ final class CopyPace {
     private TokenBucket moving = new TokenBucket();
     private long pieceBytes;
     private Map<String, Map<String, String>> settings = Map.of();
-    private ClusterImage image = ClusterImage.empty("");
+
+    // Volatile, so that isMoving takes no lock for each partition of each fetch.
+    private volatile boolean limitsMoves;
+    private volatile ClusterImage image = ClusterImage.empty("");
 
     /**
      * @param recopyBytesPerSecond the rate at which logs that were corrupt are copied again from the leader
@@ -59,7 +62,7 @@ final class CopyPace {
     }
 
     @SuppressWarnings("ReferenceEquality") // an unchanged part of the image is the same object
-    void follow(ClusterImage newest, long nowMs) {
+    synchronized void follow(ClusterImage newest, long nowMs) {
         image = newest;
         throttle.follow(newest, nowMs);
         if (newest.brokerConfigs() != settings) {
@@ -72,6 +75,7 @@ final class CopyPace {
 
     private void moveAt(long bytesPerSecond, long nowMs) {
         pieceBytes = Math.max(MIN_PIECE_BYTES, bytesPerSecond / PIECES_PER_SECOND);
+        limitsMoves = bytesPerSecond > 0 && bytesPerSecond != TokenBucket.UNLIMITED;
         if (bytesPerSecond <= 0) {
             moving = new TokenBucket();
         } else {
@@ -83,12 +87,12 @@ final class CopyPace {
      * Returns the time at which the rate limit for reassignments allows the next fetch of the replicas that are moving
      * to this node.
      */
-    long nextMoveAtMs(long nowMs) {
+    synchronized long nextMoveAtMs(long nowMs) {
         return moving.openAtMs(nowMs);
     }
 
     /** Returns the size of a piece. It is larger while the moves leave a part of their rate unused, as fetches then take too long. */
-    long pieceBytes(long nowMs) {
+    synchronized long pieceBytes(long nowMs) {
         return Math.clamp(moving.balance(nowMs) / UNUSED_BYTES_DIVISOR, pieceBytes, MAX_PIECE_FACTOR * pieceBytes);
     }
 
@@ -97,7 +101,7 @@ final class CopyPace {
      * only the sum of the default limits per partition. With a higher one, the leader would give each partition a
      * larger share.
      */
-    int maxResponseBytes(List<FollowerTurn.Position> positions) {
+    synchronized int maxResponseBytes(List<FollowerTurn.Position> positions) {
         boolean isLimited = positions.stream().anyMatch(it -> it.recopying() || isThrottled(it.partition()));
         long shares = (long) positions.size() * Read.Follower.MAX_PARTITION_BYTES;
         return (int) Math.min(ReplicaServerVerticle.MAX_BYTES, isLimited ? shares : Long.MAX_VALUE);
@@ -107,7 +111,7 @@ final class CopyPace {
      * Returns the time from which neither the operator's replication throttle nor the rate for recopying corrupt logs
      * delays any partition. Returns {@code nowMs} if neither does now.
      */
-    long openAtMs(long nowMs) {
+    synchronized long openAtMs(long nowMs) {
         return Math.max(throttle.openAtMs(nowMs), recopying.openAtMs(nowMs));
     }
 
@@ -115,7 +119,7 @@ final class CopyPace {
      * Returns true if this partition must not be fetched now, because it has used up the operator's replication
      * throttle or the rate for recopying corrupt logs.
      */
-    boolean holdsBack(FollowerTurn.Position position, long nowMs) {
+    synchronized boolean holdsBack(FollowerTurn.Position position, long nowMs) {
         return (position.recopying() && recopying.openAtMs(nowMs) > nowMs)
                 || (throttle.openAtMs(nowMs) > nowMs && isThrottled(position.partition()));
     }
@@ -125,7 +129,7 @@ final class CopyPace {
      *
      * @param positions the partitions of the fetch request, which say whether a log is being recopied after corruption
      */
-    void passed(List<FollowerTurn.Position> positions, List<FollowerTurn.Answer> answers, long nowMs) {
+    synchronized void passed(List<FollowerTurn.Position> positions, List<FollowerTurn.Answer> answers, long nowMs) {
         Set<PartitionKey> copiedAnew = positions.stream()
                 .filter(FollowerTurn.Position::recopying)
                 .map(FollowerTurn.Position::partition)
@@ -149,7 +153,7 @@ final class CopyPace {
      * yet. Always returns false if such moves have no rate limit.
      */
     boolean isMoving(PartitionKey partition) {
-        return moving.isLimited()
+        return limitsMoves
                 && image.topic(partition.topicId())
                         .filter(topic ->
                                 partition.partition() < topic.partitions().size())

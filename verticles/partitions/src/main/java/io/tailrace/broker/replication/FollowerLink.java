@@ -6,8 +6,8 @@ import io.netty.channel.ChannelHandlerContext;
 import io.tailrace.cluster.bus.ReplicaMessage;
 import io.vertx.core.Future;
 import io.vertx.core.internal.ContextInternal;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,7 +25,7 @@ final class FollowerLink implements ReplicaLink.Owner {
      */
     record Server(
             ContextInternal context,
-            Function<ReplicaMessage.Fetch, Future<ReplicaTransport.Answer>> fetches,
+            BiFunction<Lane, ReplicaMessage.Fetch, Future<ReplicaTransport.Answer>> fetches,
             Consumer<ReplicaMessage.Release> releases) {}
 
     /**
@@ -35,7 +35,7 @@ final class FollowerLink implements ReplicaLink.Owner {
     interface Listener {
 
         /** Called at the first fetch of a connection, which identifies the follower. */
-        void onFollowerIdentified(int followerId, FollowerLink link);
+        void onFollowerIdentified(FollowerLink link);
 
         void onClosed(FollowerLink link);
     }
@@ -45,10 +45,12 @@ final class FollowerLink implements ReplicaLink.Owner {
     private final Server server;
     private final Listener listener;
     private final ReplicaLink link;
-    private int followerId = UNKNOWN_FOLLOWER;
+    private final Lane lane;
+    private volatile int followerId = UNKNOWN_FOLLOWER;
     private boolean ended;
 
-    FollowerLink(ChannelHandlerContext stream, Server server, Listener listener) {
+    FollowerLink(ChannelHandlerContext stream, Lane lane, Server server, Listener listener) {
+        this.lane = lane;
         this.server = server;
         this.listener = listener;
         this.link = ReplicaLink.over(stream, this);
@@ -66,7 +68,7 @@ final class FollowerLink implements ReplicaLink.Owner {
             case ReplicaMessage.Fetch fetch -> {
                 if (followerId == UNKNOWN_FOLLOWER) {
                     followerId = fetch.followerId();
-                    listener.onFollowerIdentified(followerId, this);
+                    listener.onFollowerIdentified(this);
                 }
                 server.context().emit(fetch, this::answer);
             }
@@ -77,7 +79,7 @@ final class FollowerLink implements ReplicaLink.Owner {
     }
 
     private void answer(ReplicaMessage.Fetch fetch) {
-        server.fetches().apply(fetch).onSuccess(link::send).onFailure(failure -> {
+        server.fetches().apply(lane, fetch).onSuccess(link::send).onFailure(failure -> {
             LOG.error("follower={}: could not answer its fetch", fetch.followerId(), failure);
             close();
         });
@@ -86,6 +88,11 @@ final class FollowerLink implements ReplicaLink.Owner {
     @Override
     public void closed() {
         listener.onClosed(this);
+    }
+
+    /** Returns true if {@code newer} is another connection of the same follower that takes this one's place. Thread-safe. */
+    boolean isReplacedBy(FollowerLink newer) {
+        return newer != this && followerId == newer.followerId && lane.conflictsWith(newer.lane);
     }
 
     /** Closes the connection. Thread-safe. */

@@ -9,6 +9,7 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.replication.CopySession;
 import io.tailrace.cluster.replication.FollowerWindow;
 import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.CompositeFuture;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.ByteBuffer;
@@ -20,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replicates all partitions that this node follows from one leader. In each round it collects the fetch positions from
- * the shards, sends them in one fetch, and passes the response back to the shards. A partition's position is not sent
+ * Replicates the partitions of one {@link Lane} from one leader. In each round it collects the fetch positions from
+ * the lane's shards, sends them in one fetch, and passes the response back to the shards. A partition's position is not sent
  * again until the leader has answered it ({@link CopySession}), so an idle pair of nodes exchanges empty messages.
  *
  * <p>After a small response, the shards return their next positions when its records are synced. After a large one they
@@ -72,14 +73,18 @@ final class LeaderFetcher {
     private final Vertx vertx;
     private final ReplicaDependencies deps;
     private final int leaderId;
+    private final Lane lane;
     private final CopyPace pace;
     private final MovePieces pieces;
     private final FetchOrder order = new FetchOrder();
-    private final CopySession session = new CopySession();
+    private final CopySession session;
     private State state = State.ASLEEP;
     private boolean wokenUp;
     private boolean idle;
     private long timerId = -1;
+
+    /** Completes when the shards have replied in the latest round. */
+    private Future<?> shardReplies = Future.succeededFuture();
 
     /**
      * Releases the buffer that holds the leader's last response. It is run when the shards have finished with that
@@ -87,13 +92,20 @@ final class LeaderFetcher {
      */
     private Runnable held = NO_RESPONSE;
 
-    /** @param pace shared by the fetchers of this node, all on one context */
-    LeaderFetcher(Vertx vertx, ReplicaDependencies deps, int leaderId, CopyPace pace) {
+    /** @param pace shared by the fetchers of this node */
+    LeaderFetcher(Vertx vertx, ReplicaDependencies deps, int leaderId, Lane lane, long firstSession, CopyPace pace) {
+        this.lane = lane;
+        this.session = new CopySession(firstSession);
         this.pace = pace;
         this.pieces = new MovePieces(pace);
         this.vertx = vertx;
         this.deps = deps;
         this.leaderId = leaderId;
+    }
+
+    /** Begins to fetch, also the partitions whose positions a retired fetcher has left unanswered. */
+    void start() {
+        round(List.of(), CopySession.Unanswered.RECALLED);
     }
 
     /**
@@ -107,7 +119,7 @@ final class LeaderFetcher {
             case WITH_LEADER -> {
                 if (!wokenUp) {
                     wokenUp = true;
-                    deps.transport().release(leaderId, new ReplicaMessage.Release(deps.nodeId()));
+                    deps.transport().release(leaderId, lane, new ReplicaMessage.Release(deps.nodeId()));
                 }
             }
             case STOPPED -> {}
@@ -117,6 +129,17 @@ final class LeaderFetcher {
     void stop() {
         state = State.STOPPED;
         cancelTimer();
+    }
+
+    /**
+     * Stops, and closes the connection, so that other fetchers can take the lane's shards over.
+     *
+     * @return the first session id for those fetchers, as soon as no shard has a request of this one
+     */
+    Future<Long> retire() {
+        stop();
+        deps.transport().close(leaderId, lane);
+        return shardReplies.map(session.unusedSession());
     }
 
     private void round(List<FollowerTurn.Answer> answers, CopySession.Unanswered unanswered) {
@@ -143,14 +166,17 @@ final class LeaderFetcher {
         boolean pipelined = bytes >= FollowerWindow.MIN_PIPELINED_BYTES;
         List<Future<FollowerTurn.Reply>> turns = new ArrayList<>();
         for (int shard = 0; shard < shardCount; shard++) {
-            turns.add(deps.bus()
-                    .ask(shard, new FollowerTurn(leaderId, byShard.get(shard), unanswered, pipelined))
-                    .otherwise(lost -> new FollowerTurn.Reply(List.of(), SteadyClock.nowMs() + MAX_WAIT_MS, 0)));
+            if (lane.contains(shard)) {
+                turns.add(deps.bus()
+                        .ask(shard, new FollowerTurn(leaderId, byShard.get(shard), unanswered, pipelined))
+                        .otherwise(lost -> new FollowerTurn.Reply(List.of(), SteadyClock.nowMs() + MAX_WAIT_MS, 0)));
+            }
         }
         // Once all shards have replied, they have written or rejected their records, so the response's buffer can be
         // released.
-        Future.all(turns)
-                .onComplete(done -> releaseResponse())
+        CompositeFuture replies = Future.all(turns);
+        shardReplies = replies;
+        replies.onComplete(done -> releaseResponse())
                 .onSuccess(done -> onPositions(done.list()))
                 .onFailure(bug -> LOG.error("leader={}: the fetcher has failed", leaderId, bug));
     }
@@ -248,25 +274,30 @@ final class LeaderFetcher {
                                 it.position(),
                                 it.highWatermark()))
                         .toList());
-        deps.transport().fetch(leaderId, request, waitMs + SILENCE_TIMEOUT_MS).onComplete(done -> {
-            CopySession.Outcome outcome = CopySession.Outcome.NONE;
-            List<FollowerTurn.Answer> answers = new ArrayList<>();
-            idle = false;
-            if (done.succeeded()) {
-                ReplicaMessage.Fetched fetched = done.result().fetched();
-                held = done.result().release();
-                outcome = answers(request, positions, fetched, answers);
-                idle = outcome != CopySession.Outcome.UNKNOWN && isEmptyResponse(fetched);
-            } else {
-                LOG.debug("leader={}: no answer: {}", leaderId, done.cause().toString());
-            }
-            long nowMs = SteadyClock.nowMs();
-            pace.passed(positions, answers, nowMs);
-            order.answered(answers);
-            pieces.answered(answers);
-            answers.addAll(heldBack);
-            round(answers, session.ended(outcome, nowMs));
-        });
+        deps.transport()
+                .fetch(leaderId, lane, request, waitMs + SILENCE_TIMEOUT_MS)
+                .onComplete(done -> {
+                    CopySession.Outcome outcome = CopySession.Outcome.NONE;
+                    List<FollowerTurn.Answer> answers = new ArrayList<>();
+                    idle = false;
+                    if (done.succeeded()) {
+                        ReplicaMessage.Fetched fetched = done.result().fetched();
+                        held = done.result().release();
+                        outcome = answers(request, positions, fetched, answers);
+                        idle = outcome != CopySession.Outcome.UNKNOWN && isEmptyResponse(fetched);
+                    } else {
+                        LOG.debug(
+                                "leader={}: no answer: {}",
+                                leaderId,
+                                done.cause().toString());
+                    }
+                    long nowMs = SteadyClock.nowMs();
+                    pace.passed(positions, answers, nowMs);
+                    order.answered(answers);
+                    pieces.answered(answers);
+                    answers.addAll(heldBack);
+                    round(answers, session.ended(outcome, nowMs));
+                });
     }
 
     private long waitMs(List<FollowerTurn.Position> positions) {

@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connection to one leader. It is opened at the first fetch and carries one fetch at a time. A fetch that times out
+ * The connection of one lane to one leader. It is opened at the first fetch and carries one fetch at a time. A fetch that times out
  * closes the connection, so responses need no correlation id. One event loop uses it.
  *
  * <p>A slow leader is not treated as dead. The timeout measures silence, so every byte that arrives restarts it. After
@@ -32,7 +32,7 @@ final class LeaderLink {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaderLink.class);
 
-    private static final long DIAL_TIMEOUT_MS = 2_000;
+    static final long DIAL_TIMEOUT_MS = 2_000;
     private static final long MIN_EXTRA_TIMEOUT_MS = 2_000;
 
     /**
@@ -47,10 +47,12 @@ final class LeaderLink {
     private final Vertx vertx;
     private final ReplicaStreams streams;
     private final int leaderId;
+    private final Lane lane;
     private final List<ReplicaMessage> unsent = new ArrayList<>();
     private @Nullable Connection current;
     private @Nullable Promise<ReplicaTransport.Answer> inFlight;
     private boolean dialling;
+    private boolean isClosed;
     private long timerId = -1;
 
     private long extraTimeoutMs;
@@ -62,7 +64,8 @@ final class LeaderLink {
     /** The arrival time of the response's first byte, or -1. */
     private long firstByteMs = -1;
 
-    LeaderLink(Vertx vertx, ReplicaStreams streams, int leaderId) {
+    LeaderLink(Vertx vertx, ReplicaStreams streams, int leaderId, Lane lane) {
+        this.lane = lane;
         this.vertx = vertx;
         this.streams = streams;
         this.leaderId = leaderId;
@@ -119,6 +122,12 @@ final class LeaderLink {
         }
     }
 
+    /** Fails the fetch in flight, and closes the connection. The link cannot be used again. */
+    void close() {
+        isClosed = true;
+        broken(new IOException("the lane is no longer used"));
+    }
+
     private void send(ReplicaMessage message) {
         Connection open = current;
         if (open != null) {
@@ -135,7 +144,7 @@ final class LeaderLink {
         }
         dialling = true;
         FrameReads reads = new FrameReads(this::target);
-        streams.connect(leaderId, reads, DIAL_TIMEOUT_MS).onComplete(done -> {
+        streams.connect(leaderId, lane, reads, DIAL_TIMEOUT_MS).onComplete(done -> {
             dialling = false;
             if (done.succeeded()) {
                 connected(done.result());
@@ -155,6 +164,9 @@ final class LeaderLink {
         current = created;
         unsent.forEach(created.link::send);
         unsent.clear();
+        if (isClosed) {
+            close();
+        }
     }
 
     /** One connection to the leader. Its events are ignored once it is no longer the current connection. */

@@ -1,23 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.replication;
 
+import io.netty.channel.EventLoop;
 import io.tailrace.cluster.replication.LeaderChanges;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
+import io.vertx.core.internal.ContextInternal;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
- * Replicates the partitions that this node follows, with one {@link LeaderFetcher} for each leader. When the cluster image
- * changes a fetcher's partitions, that fetcher is woken at once.
+ * Replicates the partitions that this node follows, with one {@link LeaderFetcher} for each leader and {@link Lane}. Lanes
+ * with the same index share an event loop. When the cluster image changes a leader's partitions, its fetchers are woken at once.
  */
 public final class ReplicaFetcherVerticle extends VerticleBase {
 
     private final ReplicaDependencies deps;
     private final CopyPace pace;
     private final LeaderChanges leaderChanges;
-    private final Map<Integer, LeaderFetcher> fetchers = new HashMap<>();
+    private final Map<Integer, LeaderLanes> leaders = new HashMap<>();
+    private final List<ContextInternal> contexts = new ArrayList<>();
 
     private boolean imageScheduled;
     private volatile boolean stopping;
@@ -31,6 +36,14 @@ public final class ReplicaFetcherVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
+        ContextInternal own = (ContextInternal) context;
+        contexts.add(own);
+        while (contexts.size() < Lane.maxCount(deps.bus().shardCount())) {
+            EventLoop loop = Lane.nextLoop(
+                    vertx,
+                    contexts.stream().map(ContextInternal::nettyEventLoop).toList());
+            contexts.add(own.toBuilder().withEventLoop(loop).build());
+        }
         deps.metadata().onChange(image -> {
             if (!stopping) {
                 context.runOnContext(changed -> scheduleImage());
@@ -59,15 +72,15 @@ public final class ReplicaFetcherVerticle extends VerticleBase {
             return;
         }
         for (int leader : leaderChanges.since(deps.metadata().image())) {
-            fetchers.computeIfAbsent(leader, node -> new LeaderFetcher(vertx, deps, node, pace))
+            leaders.computeIfAbsent(leader, node -> new LeaderLanes(contexts, deps, node, pace))
                     .wakeUp();
         }
+        leaders.values().forEach(LeaderLanes::update);
     }
 
     @Override
     public Future<?> stop() {
         stopping = true;
-        fetchers.values().forEach(LeaderFetcher::stop);
-        return Future.succeededFuture();
+        return Future.all(leaders.values().stream().map(LeaderLanes::stop).toList());
     }
 }

@@ -19,6 +19,7 @@ import io.tailrace.log.epoch.EpochEnd;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
+import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -27,6 +28,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -34,12 +36,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the fetches of followers with one long poll over all log shards. Its state is confined to the event loop of
- * the followers' connections, so a small response passes only that thread and the shard's. A worker reads the records
+ * Serves the fetches of followers in the lanes of one index, with one long poll over the shards of the {@link Lane}. Its
+ * state is confined to the event loop of those connections, so a small response passes only that thread and the shard's. A worker reads the records
  * of large responses, since that may touch the disk.
  *
  * <p><b>Bounds.</b> One fetch of a follower waits at a time: a second one releases the first. A response holds at most
- * {@link #MAX_BYTES}, or one batch.
+ * {@link Lane#maxResponseBytes}, or one batch.
  *
  * <p>The follower gets an error for a corrupt log, and retries until another node leads.
  *
@@ -63,37 +65,68 @@ public final class ReplicaServerVerticle extends VerticleBase {
     private final PendingAnswers pending = new PendingAnswers();
     private ReplicaTransport.Service service = () -> Future.succeededFuture();
     private WorkerExecutor reader;
+    private final int laneIndex;
+
+    /** Shared by the servers of all lanes, and guarded by its own monitor. */
     private final ReplicationThrottle throttle;
 
     @SuppressWarnings("NullAway.Init") // set by start
-    public ReplicaServerVerticle(ReplicaDependencies deps) {
+    private ReplicaServerVerticle(ReplicaDependencies deps, int laneIndex, ReplicationThrottle throttle) {
         this.deps = deps;
-        this.throttle = new ReplicationThrottle(ReplicationThrottle.Side.LEADER, deps.nodeId());
+        this.laneIndex = laneIndex;
+        this.throttle = throttle;
+    }
+
+    /**
+     * Deploys a server for each index that a lane to this node can have.
+     *
+     * @param deployed receives the id of each deployment
+     */
+    public static Future<?> deploy(Vertx vertx, ReplicaDependencies deps, Consumer<String> deployed) {
+        ReplicationThrottle throttle = new ReplicationThrottle(ReplicationThrottle.Side.LEADER, deps.nodeId());
+        Future<?> started = Future.succeededFuture();
+        for (int index = 0; index < Lane.maxCount(deps.bus().shardCount()); index++) {
+            ReplicaServerVerticle server = new ReplicaServerVerticle(deps, index, throttle);
+            started = started.compose(previous -> vertx.deployVerticle(server).onSuccess(deployed::accept));
+        }
+        return started;
     }
 
     @Override
     public Future<?> start() {
-        reader = vertx.createSharedWorkerExecutor("tailrace-replica", 1);
+        reader = vertx.createSharedWorkerExecutor("tailrace-replica-" + laneIndex, 1);
         return deps.transport()
-                .serve(deps.nodeId(), this::onFetch, this::onRelease)
+                .serve(laneIndex, this::onFetch, this::onRelease)
                 .onSuccess(reachable -> service = reachable);
     }
 
-    private Future<ReplicaTransport.Answer> onFetch(ReplicaMessage.Fetch fetch) {
+    private Future<ReplicaTransport.Answer> onFetch(Lane lane, ReplicaMessage.Fetch fetch) {
+        if (!lane.fits(deps.bus().shardCount())) {
+            // The follower chooses other lanes as soon as it learns that this node has restarted.
+            return Future.succeededFuture(new ReplicaTransport.Answer(UNKNOWN_SESSION, () -> {}));
+        }
         ClusterImage image = deps.metadata().image();
         long nowMs = SteadyClock.nowMs();
-        throttle.follow(image, nowMs);
-        boolean[] throttled = throttled(fetch, image);
-        long openAtMs = throttle.openAtMs(nowMs);
+        int maxBytes =
+                Math.min(fetch.maxBytes(), lane.maxResponseBytes(image.brokers().size()));
+        boolean[] throttled;
+        long openAtMs;
+        int partBytes;
+        synchronized (throttle) {
+            throttle.follow(image, nowMs);
+            throttled = throttled(fetch, image);
+            openAtMs = throttle.openAtMs(nowMs);
+            partBytes = maxPartitionBytes(fetch, maxBytes);
+        }
         long deadlineMs = nowMs + Math.max(0, fetch.maxWaitMs());
         FetchExchange exchange = new FetchExchange(
                 deps.bus(),
                 Isolation.LOG_END,
                 throttled.length == 0 || openAtMs == nowMs ? deadlineMs : Math.min(deadlineMs, openAtMs),
-                Math.min(fetch.maxBytes(), MAX_BYTES),
+                maxBytes,
                 fetch.parts().size(),
                 new Read.Follower(fetch.followerId(), fetch.brokerEpoch(), fetch.number()));
-        int partBytes = maxPartitionBytes(fetch);
+        exchange.limitSession(lane::contains);
         for (int i = 0; i < fetch.parts().size(); i++) {
             boolean heldBack = throttled.length > 0 && throttled[i] && openAtMs > nowMs;
             ask(exchange, i, fetch.parts().get(i), heldBack ? Read.Part.THROTTLED : partBytes, image);
@@ -115,9 +148,8 @@ public final class ReplicaServerVerticle extends VerticleBase {
      * of the whole response, because the follower gets only one response per round trip. Under a throttle the limit
      * stays small, because a larger response causes a longer pause.
      */
-    private int maxPartitionBytes(ReplicaMessage.Fetch fetch) {
-        int share = Math.min(fetch.maxBytes(), MAX_BYTES)
-                / Math.max(1, fetch.parts().size());
+    private int maxPartitionBytes(ReplicaMessage.Fetch fetch, int maxBytes) {
+        int share = maxBytes / Math.max(1, fetch.parts().size());
         return Math.max(Read.Follower.MAX_PARTITION_BYTES, throttle.isLimited() ? 0 : share);
     }
 
@@ -234,7 +266,9 @@ public final class ReplicaServerVerticle extends VerticleBase {
             List<ReplicaMessage.Part> parts,
             List<Read.Result> results,
             Function<List<ReplicaMessage.Result>, ReplicaMessage.Fetched> fetched) {
-        chargeThrottle(followerId, parts, results);
+        synchronized (throttle) {
+            chargeThrottle(followerId, parts, results);
+        }
         long bytes = 0;
         for (Read.Result result : results) {
             bytes += result.records().sizeBytes();

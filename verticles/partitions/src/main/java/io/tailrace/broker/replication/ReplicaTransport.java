@@ -3,12 +3,12 @@ package io.tailrace.broker.replication;
 
 import io.tailrace.cluster.bus.ReplicaMessage;
 import io.vertx.core.Future;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * Carries {@link ReplicaMessage}s between nodes. It may lose, delay or repeat them, but never merges two. The follower controls
- * the flow: it has one fetch in flight for each leader.
+ * the flow: it has one fetch in flight for each leader and {@link Lane}.
  */
 public interface ReplicaTransport {
 
@@ -16,17 +16,25 @@ public interface ReplicaTransport {
     static ReplicaTransport none() {
         return new ReplicaTransport() {
             @Override
-            public Future<Answer> fetch(int leaderId, ReplicaMessage.Fetch request, long timeoutMs) {
+            public Future<Integer> shardCount(int nodeId) {
                 return Future.failedFuture("this node is alone");
             }
 
             @Override
-            public void release(int leaderId, ReplicaMessage.Release release) {}
+            public Future<Answer> fetch(int leaderId, Lane lane, ReplicaMessage.Fetch request, long timeoutMs) {
+                return Future.failedFuture("this node is alone");
+            }
+
+            @Override
+            public void release(int leaderId, Lane lane, ReplicaMessage.Release release) {}
+
+            @Override
+            public void close(int leaderId, Lane lane) {}
 
             @Override
             public Future<Service> serve(
-                    int nodeId,
-                    Function<ReplicaMessage.Fetch, Future<Answer>> fetches,
+                    int laneIndex,
+                    BiFunction<Lane, ReplicaMessage.Fetch, Future<Answer>> fetches,
                     Consumer<ReplicaMessage.Release> releases) {
                 return Future.succeededFuture(Future::succeededFuture);
             }
@@ -40,36 +48,43 @@ public interface ReplicaTransport {
      */
     record Answer(ReplicaMessage.Fetched fetched, Runnable release) {}
 
+    /** Asks a node for its number of shards. Fails if it does not respond in time, or knows no lanes. */
+    Future<Integer> shardCount(int nodeId);
+
     /**
-     * Sends a fetch to a leader. Call this on the same event loop for all leaders.
+     * Sends a fetch to a leader. Always call this on the same event loop for one lane.
      *
      * @param timeoutMs how long the leader may be silent
      * @return the response, on the caller's context; the caller must release it
      */
-    Future<Answer> fetch(int leaderId, ReplicaMessage.Fetch request, long timeoutMs);
+    Future<Answer> fetch(int leaderId, Lane lane, ReplicaMessage.Fetch request, long timeoutMs);
 
     /**
      * Asks the leader to answer the waiting fetch at once. Delivery is not confirmed. Call this on the event loop of
      * {@link #fetch}.
      */
-    void release(int leaderId, ReplicaMessage.Release release);
+    void release(int leaderId, Lane lane, ReplicaMessage.Release release);
+
+    /** Closes the connection of a lane that is no longer used. Call this on the event loop of {@link #fetch}. */
+    void close(int leaderId, Lane lane);
 
     /**
-     * Serves the messages of followers. Both handlers run on one context, which the transport chooses.
+     * Serves the lanes of all followers that have this index. Both handlers run on one context, which the transport
+     * chooses. Call this for one index at a time, beginning with 0.
      *
      * @param fetches handles a fetch; the transport releases each response after sending it
      * @return a future that completes when followers can reach this node
      */
     Future<Service> serve(
-            int nodeId,
-            Function<ReplicaMessage.Fetch, Future<Answer>> fetches,
+            int laneIndex,
+            BiFunction<Lane, ReplicaMessage.Fetch, Future<Answer>> fetches,
             Consumer<ReplicaMessage.Release> releases);
 
     /** A running server for followers. */
     @FunctionalInterface
     interface Service {
 
-        /** Stops accepting messages, and completes on the serving context. Earlier fetches may still be answered. */
+        /** Stops accepting messages in all lanes, and completes on the serving context. Earlier fetches may still be answered. */
         Future<?> end();
     }
 }

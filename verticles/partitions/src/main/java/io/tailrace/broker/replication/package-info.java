@@ -5,7 +5,7 @@
  * followers. The state machines on the log shards decide what is copied and committed.
  * {@link io.tailrace.broker.replication.ReplicaTransport} carries the messages.
  *
- * <p>Each object is confined to the context that created it.
+ * <p>Each object is confined to one context, unless it says otherwise.
  */
 @NullMarked
 package io.tailrace.broker.replication;

@@ -54,6 +54,12 @@ public final class PeerVerticle extends VerticleBase {
     /** The request kind that turns a connection into the stream of one relayed client. */
     public static final int RELAY = 13;
 
+    /** The request kind that asks for a node's number of shards. */
+    public static final int SHARD_COUNT = 14;
+
+    /** The request kind that turns a connection into one of several replication streams from a follower. */
+    public static final int REPLICA_LANE = 15;
+
     /** The size of a response header: correlation id and status. */
     static final int ANSWER_HEAD_BYTES = 9;
 

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +46,7 @@ public final class FetchExchange {
     private boolean isSessionKnown = true;
     private boolean refusedAny;
     private boolean anyReplica;
+    private IntPredicate sessionShards = shard -> true;
     private int waiting;
 
     /** The number of reads and releases in flight. */
@@ -77,6 +79,11 @@ public final class FetchExchange {
         anyReplica = true;
     }
 
+    /** Sends a fetch of a follower's session only to these shards, and not to all. */
+    public void limitSession(IntPredicate shards) {
+        sessionShards = shards;
+    }
+
     /** Rejects a partition without reading it. The fetch then returns without waiting. */
     public void refuse(int index, Errors error) {
         results[index] = Read.Result.refused(error);
@@ -91,7 +98,7 @@ public final class FetchExchange {
     public Future<Read.Result[]> run(int minBytes) {
         gate = new ReadGate(refusedAny ? 0 : minBytes);
         if (isInSession()) {
-            split.addAllShards();
+            split.addShards(sessionShards);
         }
         waiting = split.shards().size();
         if (waiting == 0) {

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -72,10 +73,10 @@ public final class ShardSplit<P, A> {
         shard.answers.add(answer);
     }
 
-    /** Adds an empty message for each shard that has no part. */
-    public void addAllShards() {
+    /** Adds an empty message for each of these shards that has no part. */
+    public void addShards(IntPredicate numbers) {
         for (int number = 0; number < byNumber.length; number++) {
-            if (byNumber[number] == null) {
+            if (byNumber[number] == null && numbers.test(number)) {
                 Shard<P, A> shard = new Shard<>(number, new ArrayList<>(), new ArrayList<>());
                 byNumber[number] = shard;
                 shards.add(shard);
