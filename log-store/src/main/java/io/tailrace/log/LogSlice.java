@@ -48,8 +48,15 @@ public sealed interface LogSlice {
      *
      * @param bytes read-only; position and limit frame the slice
      * @param lease releases the memory for reuse
+     * @param isBorrowed true if the bytes are those of a producer's request. They were checked at the append, and the
+     *     producer gets no response until the slice is released
      */
-    record OfMemory(ByteBuffer bytes, Runnable lease) implements LogSlice {
+    record OfMemory(ByteBuffer bytes, Runnable lease, boolean isBorrowed) implements LogSlice {
+
+        public OfMemory(ByteBuffer bytes, Runnable lease) {
+            this(bytes, lease, false);
+        }
+
         @Override
         public int sizeBytes() {
             return bytes.remaining();

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>When the reply comes.</b> acks=0: when the batches are written, without waiting for the disk. acks=1: when they
  * count as durable here under the topic's flush settings. acks=-1: when the high watermark has passed them, or
- * {@code deadlineMs} is over (REQUEST_TIMED_OUT; the batches stay). The reply waits for the slowest partition.
+ * {@code deadlineMs} is over (REQUEST_TIMED_OUT; the batches stay). The reply waits for the slowest partition, and until
+ * no response to a follower uses the buffers.
  *
  * @param acks 0, 1 or -1
  * @param deadlineMs until when to wait for replication, on the steady clock

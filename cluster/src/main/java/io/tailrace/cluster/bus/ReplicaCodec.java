@@ -61,7 +61,7 @@ public final class ReplicaCodec {
         int bytes = headBytes(message);
         if (message instanceof ReplicaMessage.Fetched fetched) {
             for (ReplicaMessage.Result result : fetched.results()) {
-                bytes += result.records().remaining();
+                bytes += result.sizeBytes();
             }
         }
         return bytes;
@@ -110,7 +110,7 @@ public final class ReplicaCodec {
     public static void encode(ReplicaMessage message, ByteBuffer bytes) {
         encodeHead(message, bytes);
         if (message instanceof ReplicaMessage.Fetched fetched) {
-            fetched.results().forEach(result -> bytes.put(result.records().duplicate()));
+            fetched.results().forEach(result -> result.buffers().forEach(it -> bytes.put(it.duplicate())));
         }
     }
 
@@ -191,7 +191,7 @@ public final class ReplicaCodec {
                 .putInt(diverging.epoch())
                 .putLong(diverging.endOffset())
                 .putLong(answer.recordsBaseOffset())
-                .putInt(result.records().remaining());
+                .putInt(result.sizeBytes());
     }
 
     /**

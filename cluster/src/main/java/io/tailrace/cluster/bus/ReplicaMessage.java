@@ -50,8 +50,29 @@ public sealed interface ReplicaMessage {
         }
     }
 
-    /** @param records whole batches, from position to limit; read-only for the receiver */
-    record Result(FetchAnswer answer, ByteBuffer records) {}
+    /** @param buffers whole batches, from position to limit; read-only for the receiver */
+    record Result(FetchAnswer answer, List<ByteBuffer> buffers) {
+
+        public Result(FetchAnswer answer, ByteBuffer records) {
+            this(answer, List.of(records));
+        }
+
+        /** Returns the batches of a decoded result, which has one buffer. */
+        public ByteBuffer records() {
+            if (buffers.size() != 1) {
+                throw new IllegalStateException("the result has " + buffers.size() + " buffers");
+            }
+            return buffers.getFirst();
+        }
+
+        public int sizeBytes() {
+            int bytes = 0;
+            for (ByteBuffer buffer : buffers) {
+                bytes += buffer.remaining();
+            }
+            return bytes;
+        }
+    }
 
     /**
      * Asks the leader to answer the follower's waiting fetch now, because the follower wants to send a new fetch with

@@ -146,12 +146,16 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         return follower != null && follower.isParked();
     }
 
+    public boolean hasFollowers() {
+        return !followers.isEmpty();
+    }
+
     List<Integer> replicas() {
         return replicas.replicas();
     }
 
     /** Returns true if the node is in the ISR, or in a pending proposal to change the ISR. */
-    boolean isInSync(int node) {
+    public boolean isInSync(int node) {
         return inSync.isInMaximalIsr(node);
     }
 

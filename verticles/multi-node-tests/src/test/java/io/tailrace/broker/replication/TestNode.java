@@ -206,12 +206,20 @@ final class TestNode implements AutoCloseable {
     }
 
     private Append.Result append(PartitionKey partition, MemoryRecords records, long timeoutMs) {
+        return await(produce(partition, records.buffer(), timeoutMs));
+    }
+
+    /** Appends a batch with acks=all, and returns at once. The reply overwrites the batch, as a reused frame would. */
+    Future<Append.Result> produce(PartitionKey partition, ByteBuffer batch, long timeoutMs) {
         Append append = new Append(
                 Append.Origin.CLIENT,
                 (short) -1,
                 SteadyClock.nowMs() + timeoutMs,
-                List.of(new Append.Part(partition, -1, records.buffer())));
-        return ask(partition, append).results().get(0);
+                List.of(new Append.Part(partition, -1, batch)));
+        return bus.ask(bus.shardOf(partition), append).map(reply -> {
+            batch.duplicate().put(new byte[batch.remaining()]);
+            return reply.results().get(0);
+        });
     }
 
     /** Appends one record with acks=1, and returns at once. */

@@ -30,6 +30,7 @@ final class HostedPartition {
     private final FollowerReplica follower;
     private final HighWatermark highWatermark;
     private final WaitList readers = new WaitList();
+    private final ProducedBatches produced = new ProducedBatches();
 
     private final RecentWrites.Tail tail = new RecentWrites.Tail();
     private final long firstNewProducerId;
@@ -120,6 +121,10 @@ final class HostedPartition {
         this.highWatermark = new HighWatermark(log.logStartOffset());
         this.leader = new LeaderReplica<>(nodeId, highWatermark, replicaLagMaxMs);
         this.follower = new FollowerReplica(new ReplicaLog(log), highWatermark);
+    }
+
+    ProducedBatches produced() {
+        return produced;
     }
 
     /** Returns true if the high watermark has advanced since it was last sent to this follower. */

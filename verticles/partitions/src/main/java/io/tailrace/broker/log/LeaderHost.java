@@ -15,6 +15,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,8 @@ final class LeaderHost {
     private static final Append.Result ONLY_STREAMS = Append.Result.refused(
             Errors.INVALID_RECORD,
             "The topic has " + StreamTopics.KEY + "=true, so it accepts only appends to its streams.");
+
+    private static final short ACKS_ALL = -1;
 
     private record Step(HostedPartition partition, LeaderEvent<Ticket> event) {}
 
@@ -135,10 +138,15 @@ final class LeaderHost {
         for (LeaderEffect<Ticket> effect : effects) {
             switch (effect) {
                 case LeaderEffect.Append<Ticket> append -> append(append.ticket(), nowMs);
-                case LeaderEffect.Acknowledge<Ticket> acknowledge ->
+                case LeaderEffect.Acknowledge<Ticket> acknowledge -> {
+                    partition.produced().removeCommitted(partition.leader().highWatermark());
                     acknowledge.ticket().append.partDecided();
-                case LeaderEffect.Refuse<Ticket> refuse ->
+                }
+                case LeaderEffect.Refuse<Ticket> refuse -> {
+                    // This covers a timeout, a failed write and a new leader. Followers then read the log.
+                    partition.produced().clear();
                     refuse(refuse.ticket(), Append.Result.refused(refuse.error()), nowMs);
+                }
                 case LeaderEffect.AdvanceHighWatermark<Ticket> advance ->
                     reads.onVisible(partition, partition.becameVisible(before, advance.highWatermark()));
                 case LeaderEffect.AlterIsr<Ticket> alter -> proposals.add(partition, alter, nowMs);
@@ -193,6 +201,7 @@ final class LeaderHost {
                 if (origin == AppendOrigin.CLIENT) {
                     order.accepted(part);
                     partition.countProduced(appended.endOffset() - appended.baseOffset(), bytes);
+                    offerToFollowers(ticket, part, appended);
                 }
                 ticket.staged(appended.baseOffset(), appended.logAppendTimeMs(), partition.startOffset());
                 step(partition, new LeaderEvent.Staged<>(ticket, request.acks(), appended.endOffset()), nowMs);
@@ -205,6 +214,16 @@ final class LeaderHost {
             }
             case AppendResult.Rejected rejected ->
                 refuse(ticket, order.explain(part, rejected(rejected, partition.startOffset()), nowMs), nowMs);
+        }
+    }
+
+    /** If the topic has a codec of its own, the log may have other bytes than the request. */
+    private static void offerToFollowers(Ticket ticket, Append.Part part, AppendResult.Appended appended) {
+        HostedPartition partition = ticket.partition;
+        if (ticket.append.request.acks() == ACKS_ALL
+                && partition.leader().hasFollowers()
+                && partition.log().config().compression().isProducer()) {
+            partition.produced().add(appended.baseOffset(), appended.endOffset(), part.records(), ticket.append);
         }
     }
 
@@ -257,7 +276,7 @@ final class LeaderHost {
     }
 
     /** An append request that has no reply yet. */
-    private final class PendingAppend extends DeadlineWheel.Deadline {
+    private final class PendingAppend extends DeadlineWheel.Deadline implements ProducedBatches.Frame {
 
         private final Call<?> call;
         private final Append request;
@@ -268,6 +287,9 @@ final class LeaderHost {
          * reached a leader's state machine.
          */
         private final @Nullable Ticket[] tickets;
+
+        /** Counts the shard and each lent batch. The last of them sends the reply, which releases the request's memory. */
+        private final AtomicInteger users = new AtomicInteger(1);
 
         private int undecided;
 
@@ -311,7 +333,24 @@ final class LeaderHost {
         }
 
         void reply() {
-            replies.reply(call, new Append.Reply(Arrays.asList(results)));
+            release(replies);
+        }
+
+        @Override
+        public Runnable lend() {
+            int before = users.getAndIncrement();
+            assert before > 0 : "a batch is lent after its reply";
+            return () -> {
+                Replies own = new Replies(); // this is not the shard's thread
+                release(own);
+                own.flush();
+            };
+        }
+
+        private void release(Replies sender) {
+            if (users.decrementAndGet() == 0) {
+                sender.reply(call, new Append.Reply(Arrays.asList(results)));
+            }
         }
     }
 }

@@ -278,9 +278,11 @@ final class PartitionReader {
         if (granted == 0 && !first) {
             return partition.atEnd(request);
         }
-        LogRead found = remote == null
-                ? partition.log().read(part.fetchOffset(), granted, end, first)
-                : remote.read(part.fetchOffset(), granted, end, first);
+        LogRead borrowed = mayBorrow(partition, request)
+                ? partition.produced().read(part.fetchOffset(), granted, end, first)
+                : null;
+        LogRead found =
+                borrowed != null ? borrowed : read(partition.log(), remote, part.fetchOffset(), granted, end, first);
         // A disk failure must not be reported as OFFSET_OUT_OF_RANGE, because the consumer would reset its position
         // and might skip records.
         Errors error = found instanceof LogRead.OutOfRange ? Errors.OFFSET_OUT_OF_RANGE : Errors.KAFKA_STORAGE_ERROR;
@@ -336,12 +338,23 @@ final class PartitionReader {
         }
         return new Read.Result(
                 Errors.NONE,
-                request.isChecked() ? records : smallReads.copyIfSmall(records),
+                request.isChecked() || borrowed != null ? records : smallReads.copyIfSmall(records),
                 highWatermark,
                 lastStableOffset,
                 partition.startOffset(request),
                 aborted,
                 null);
+    }
+
+    /** Producers wait for an in-sync follower anyway. Any other could delay them while its response waits for the disk. */
+    private static boolean mayBorrow(HostedPartition partition, Read request) {
+        return request.follower() != null
+                && partition.leader().isInSync(request.follower().nodeId());
+    }
+
+    private static LogRead read(
+            PartitionLog log, @Nullable RemoteBatches remote, long offset, int maxBytes, long end, boolean first) {
+        return remote == null ? log.read(offset, maxBytes, end, first) : remote.read(offset, maxBytes, end, first);
     }
 
     /** Releases the records if it throws. */

@@ -197,51 +197,65 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
 
     /** Sends a message without records. Thread-safe. */
     void send(ReplicaMessage message) {
-        send(head(message), List.of(), () -> {});
+        send(message, List.of(), false, () -> {});
     }
 
-    /** Sends a response, and releases it when the write has completed or failed. Thread-safe. */
+    /** Sends a response, and releases it when it is copied, or when the write has completed or failed. Thread-safe. */
     void send(ReplicaTransport.Answer answer) {
-        send(head(answer.fetched()), answer.fetched().results(), answer.release());
+        List<ByteBuffer> records = new ArrayList<>();
+        for (ReplicaMessage.Result result : answer.fetched().results()) {
+            for (ByteBuffer buffer : result.buffers()) {
+                if (buffer.hasRemaining()) {
+                    records.add(buffer.duplicate());
+                }
+            }
+        }
+        send(answer.fetched(), records, answer.isBorrowed(), answer.release());
     }
 
-    private void send(ByteBuf head, List<ReplicaMessage.Result> results, Runnable release) {
+    private void send(ReplicaMessage message, List<ByteBuffer> records, boolean isBorrowed, Runnable release) {
         vertxHandler.executor().execute(() -> {
-            if (tls == null) {
-                writePlain(head, results, release);
-            } else {
-                writeEncrypted(tls, head, results, release);
+            try {
+                if (tls != null) {
+                    writeEncrypted(tls, head(message), records);
+                } else if (isBorrowed) {
+                    writeCopy(message);
+                } else {
+                    writePlain(head(message), records).addListener(done -> release.run());
+                    return;
+                }
+            } catch (SSLException | RuntimeException | OutOfMemoryError failure) {
+                exceptionCaught(vertxHandler, failure);
             }
+            release.run();
         });
     }
 
-    private void writePlain(ByteBuf head, List<ReplicaMessage.Result> results, Runnable release) {
+    /** Returns the last write, which completes after all others. */
+    private ChannelFuture writePlain(ByteBuf head, List<ByteBuffer> records) {
         ChannelFuture written = vertxHandler.write(head);
-        for (ReplicaMessage.Result result : results) {
-            if (result.records().hasRemaining()) {
-                written = vertxHandler.write(Unpooled.wrappedBuffer(result.records()));
-            }
+        for (ByteBuffer buffer : records) {
+            written = vertxHandler.write(Unpooled.wrappedBuffer(buffer));
         }
-        // Writes complete in order, so the last one completes after all others.
-        written.addListener(done -> release.run());
         vertxHandler.flush();
+        return written;
     }
 
-    private void writeEncrypted(
-            TlsRecords records, ByteBuf head, List<ReplicaMessage.Result> results, Runnable release) {
+    /** Sends a copy, because a follower that does not read would keep the original for as long as its connection lasts. */
+    private void writeCopy(ReplicaMessage message) {
+        int bytes = ReplicaCodec.sizeBytes(message);
+        ByteBuf copy = FrameAssembler.POOL.directBuffer(Integer.BYTES + bytes).writeInt(bytes);
+        ReplicaCodec.encode(message, copy.nioBuffer(Integer.BYTES, bytes));
+        ChannelFuture unused = vertxHandler.writeAndFlush(copy.writerIndex(Integer.BYTES + bytes));
+    }
+
+    private static void writeEncrypted(TlsRecords tls, ByteBuf head, List<ByteBuffer> records) throws SSLException {
         List<ByteBuffer> plain = new ArrayList<>(List.of(head.nioBuffer()));
-        for (ReplicaMessage.Result result : results) {
-            if (result.records().hasRemaining()) {
-                plain.add(result.records().duplicate());
-            }
-        }
+        plain.addAll(records);
         try {
-            records.write(plain.toArray(ByteBuffer[]::new));
-        } catch (SSLException | RuntimeException failure) {
-            exceptionCaught(vertxHandler, failure);
+            tls.write(plain.toArray(ByteBuffer[]::new));
         } finally {
             head.release();
-            release.run();
         }
     }
 

@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Serves the fetches of followers in the lanes of one index, with one long poll over the shards of the {@link Lane}. Its
  * state is confined to the event loop of those connections, so a small response passes only that thread and the shard's. A worker reads the records
- * of large responses, since that may touch the disk.
+ * of large responses from files, since that may touch the disk.
  *
  * <p><b>Bounds.</b> One fetch of a follower waits at a time: a second one releases the first. A response holds at most
  * {@link Lane#maxResponseBytes}, or one batch.
@@ -283,13 +283,14 @@ public final class ReplicaServerVerticle extends VerticleBase {
                     for (int i = 0; i < results.size(); i++) {
                         answers.add(answer(parts.get(i), results.get(i), records.of(i)));
                     }
-                    return new ReplicaTransport.Answer(fetched.apply(answers), records::release);
+                    return new ReplicaTransport.Answer(fetched.apply(answers), records::release, records.isBorrowed());
                 })
                 .onFailure(failure -> records.release());
     }
 
     /** @param records null if they are corrupt or unreadable */
-    private ReplicaMessage.Result answer(ReplicaMessage.Part part, Read.Result result, @Nullable ByteBuffer records) {
+    private ReplicaMessage.Result answer(
+            ReplicaMessage.Part part, Read.Result result, @Nullable List<ByteBuffer> records) {
         if (records == null) {
             foundCorrupt(part);
             return new ReplicaMessage.Result(FetchAnswer.refused(Errors.KAFKA_STORAGE_ERROR), NO_RECORDS);
@@ -301,7 +302,7 @@ public final class ReplicaServerVerticle extends VerticleBase {
                         result.highWatermark(),
                         result.logStartOffset(),
                         diverging == null ? null : new EpochEnd(diverging.epoch(), diverging.endOffset()),
-                        records.hasRemaining() ? result.records().baseOffset() : -1),
+                        result.records().isEmpty() ? -1 : result.records().baseOffset()),
                 records);
     }
 

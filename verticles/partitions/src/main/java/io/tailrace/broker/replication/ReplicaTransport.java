@@ -45,8 +45,14 @@ public interface ReplicaTransport {
      * A response whose records are in buffers that must be released.
      *
      * @param release the last user runs this once, on any thread; the records are invalid afterwards
+     * @param isBorrowed true if producers wait for the release, which therefore must not wait for the network
      */
-    record Answer(ReplicaMessage.Fetched fetched, Runnable release) {}
+    record Answer(ReplicaMessage.Fetched fetched, Runnable release, boolean isBorrowed) {
+
+        public Answer(ReplicaMessage.Fetched fetched, Runnable release) {
+            this(fetched, release, false);
+        }
+    }
 
     /** Asks a node for its number of shards. Fails if it does not respond in time, or knows no lanes. */
     Future<Integer> shardCount(int nodeId);

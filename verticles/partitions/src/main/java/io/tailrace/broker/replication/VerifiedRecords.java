@@ -17,18 +17,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The records of one response to a follower, in memory. Every batch is checked, so that corruption
- * does not spread to other replicas.
+ * The records of one response to a follower, in memory. Every batch from a file is checked, so that corruption
+ * does not spread to other replicas. Batches that are borrowed from a producer's request were checked at their append.
  */
 final class VerifiedRecords {
 
     private static final Logger LOG = LoggerFactory.getLogger(VerifiedRecords.class);
 
-    private static final ByteBuffer NO_RECORDS = ByteBuffer.allocate(0);
+    private static final List<ByteBuffer> NO_RECORDS = List.of(ByteBuffer.allocate(0));
 
     private final List<ReplicaMessage.Part> parts;
     private final List<Read.Result> results;
-    private final List<@Nullable ByteBuffer> loaded = new ArrayList<>();
+    private final List<@Nullable List<ByteBuffer>> loaded = new ArrayList<>();
     private final List<Runnable> releases = new ArrayList<>();
 
     /** Takes ownership of the records in {@code results}. Call {@link #load} once, and {@link #release} at the end. */
@@ -41,11 +41,25 @@ final class VerifiedRecords {
     /** Returns true if {@link #load} reads files, and so may block. */
     boolean readsFiles() {
         for (Read.Result result : results) {
-            if (!result.records().isEmpty() && inMemory(result.records()) == null) {
+            if (!result.records().isEmpty() && !isBorrowed(result.records()) && inMemory(result.records()) == null) {
                 return true;
             }
         }
         return false;
+    }
+
+    /** Returns true if a producer's response waits for {@link #release}. */
+    boolean isBorrowed() {
+        for (Read.Result result : results) {
+            if (isBorrowed(result.records())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean isBorrowed(LogRead.Records records) {
+        return !records.isEmpty() && records.slices().getFirst() instanceof LogSlice.OfMemory it && it.isBorrowed();
     }
 
     VerifiedRecords load() {
@@ -58,7 +72,7 @@ final class VerifiedRecords {
 
     /** Returns the records of the part with this index, or null if they are corrupt or unreadable. */
     @Nullable
-    ByteBuffer of(int index) {
+    List<ByteBuffer> of(int index) {
         return loaded.get(index);
     }
 
@@ -66,7 +80,12 @@ final class VerifiedRecords {
         releases.forEach(Runnable::run);
     }
 
-    private @Nullable ByteBuffer load(int index, LogRead.Records records) {
+    private @Nullable List<ByteBuffer> load(int index, LogRead.Records records) {
+        if (isBorrowed(records)) {
+            return records.slices().stream()
+                    .map(it -> ((LogSlice.OfMemory) it).bytes())
+                    .toList();
+        }
         ReplicaMessage.Part part = parts.get(index);
         ByteBuffer bytes = inMemory(records);
         try {
@@ -89,7 +108,7 @@ final class VerifiedRecords {
                     intact.damage());
             return null;
         }
-        return bytes;
+        return List.of(bytes);
     }
 
     /** Copies the records, and releases their files at once, so that a slow follower keeps no file open. */
