@@ -16,8 +16,11 @@ public record FileRoom(int smallestBytes, int largestBytes) {
     /** The preallocation is at most the bytes between two syncs divided by this. */
     private static final int SHARE = 8;
 
+    /** The same for a segment that gets {@code largestBytes} or more, where the CPU for each growth matters most. */
+    private static final int BUSY_SHARE = 2;
+
     /** Preallocates space for segments that get at least 64 KiB between two syncs. */
-    public static final FileRoom DEFAULT = new FileRoom(8 << 10, 64 << 10);
+    public static final FileRoom DEFAULT = new FileRoom(8 << 10, 256 << 10);
 
     public FileRoom {
         if (smallestBytes < 1 || largestBytes < smallestBytes) {
@@ -27,7 +30,8 @@ public record FileRoom(int smallestBytes, int largestBytes) {
 
     /** Returns the file length, including preallocation, for a segment with {@code sizeBytes} of batches. */
     long fileEnd(long sizeBytes, long bytesPerSync) {
-        long piece = Math.min(largestBytes, Long.highestOneBit(bytesPerSync) / SHARE);
+        int share = bytesPerSync >= largestBytes ? BUSY_SHARE : SHARE;
+        long piece = Math.min(largestBytes, Long.highestOneBit(bytesPerSync) / share);
         return piece < smallestBytes ? sizeBytes : (sizeBytes + piece - 1) / piece * piece;
     }
 }

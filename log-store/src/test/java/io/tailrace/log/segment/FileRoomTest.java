@@ -16,9 +16,9 @@ class FileRoomTest {
         "65535, 65535, 65535",
         "65536, 65536, 65536", // it ends where a piece does
         "65537, 65537, 73728",
-        "300000, 300000, 327680",
-        "1048577, 1048577, 1114112",
-        "2000000000, 16000000, 2000027648",
+        "300000, 300000, 393216",
+        "1048577, 1048577, 1310720",
+        "2000000000, 16000000, 2000158720",
         "2000000001, 60000, 2000000001", // a sync would write the zeros
     })
     void theFileEndsWithAWholePiece(long sizeBytes, long bytesPerSync, long fileEnd) {
@@ -26,9 +26,10 @@ class FileRoomTest {
     }
 
     @Test
-    void roomIsAtMostAnEighthOfTheBytesBetweenSyncs() {
+    void roomIsAtMostAnEighthOfTheBytesBetweenSyncsOrHalfInABusySegment() {
         for (long size = 1; size < 1 << 22; size += 977) {
-            assertThat(FileRoom.DEFAULT.fileEnd(4 * size, size)).isBetween(4 * size, 4 * size + size / 8);
+            long maxRoom = size < 256 << 10 ? size / 8 : Math.min(size / 2, 256 << 10);
+            assertThat(FileRoom.DEFAULT.fileEnd(4 * size, size)).isBetween(4 * size, 4 * size + maxRoom);
         }
     }
 }
