@@ -57,7 +57,11 @@ final class ObjectRepair {
         if (isLeading) {
             var call = new TieredPeers.RewriteObject(
                     key, log.generation(), object.span().endOffset() - 1);
-            source = orElse(source, "another replica", failures, () -> peers.rewrite(call));
+            source = orElse(
+                    source,
+                    "another replica",
+                    failures,
+                    () -> peers.rewrite(call, object.span().bytes()));
             source = orElse(source, "the backup", failures, () -> fromBackup(key, log, object));
         }
         return source.map(name -> {

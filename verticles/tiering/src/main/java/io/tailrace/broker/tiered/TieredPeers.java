@@ -24,8 +24,11 @@ final class TieredPeers {
     private static final long FIND_TIMEOUT_MS = 10_000;
     private static final long RETRY_MS = 5_000;
 
-    /** Long enough to upload and read back an object on a slow link. */
-    private static final long REWRITE_TIMEOUT_MS = 300_000;
+    /** A lost call holds up the checks of its node, so its timeout grows only with the object's size. */
+    private static final long MIN_REWRITE_TIMEOUT_MS = 30_000;
+
+    /** The rate at which a slow link uploads an object and reads it back. */
+    private static final long SLOW_BYTES_PER_MS = 250;
 
     /** A request to another node. */
     sealed interface Call {}
@@ -90,12 +93,13 @@ final class TieredPeers {
     }
 
     /** Asks one replica after the other. Returns true once one has written the object. The result always succeeds. */
-    Future<Boolean> rewrite(RewriteObject call) {
+    Future<Boolean> rewrite(RewriteObject call, long objectBytes) {
+        long timeoutMs = MIN_REWRITE_TIMEOUT_MS + objectBytes / SLOW_BYTES_PER_MS;
         Future<Boolean> isWritten = Future.succeededFuture(false);
         for (BrokerImage node : runningPeers(call.partition())) {
             isWritten = isWritten.compose(isDone -> isDone
                     ? Future.succeededFuture(true)
-                    : channel.ask(node.id(), call, REWRITE_TIMEOUT_MS)
+                    : channel.ask(node.id(), call, timeoutMs)
                             .map(Response::hasSucceeded)
                             .otherwise(false));
         }
