@@ -16,7 +16,9 @@ import io.tailrace.log.recovery.LoadedLog;
 import io.tailrace.log.recovery.LogCheckpoint;
 import io.tailrace.log.recovery.UnloadedLog;
 import io.tailrace.log.segment.SegmentFiles;
+import io.tailrace.log.segment.SegmentListing;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.apache.kafka.common.TopicPartition;
@@ -163,8 +165,10 @@ final class LogState {
     }
 
     void startAt(long offset) {
+        if (offset != logStartOffset) {
+            startBeforeLoss = UNKNOWN;
+        }
         logStartOffset = offset;
-        startBeforeLoss = UNKNOWN;
     }
 
     boolean hasLostStart() {
@@ -358,7 +362,7 @@ final class LogState {
         epochsAtReload = null;
         producersAtReload = null;
         if (found.logStartOffset() > logStartOffset) {
-            onLaterStart();
+            onLaterStart(found.logStartOffset());
         }
         logStartOffset = found.logStartOffset();
         endAt(found.segments().endOffset());
@@ -385,10 +389,11 @@ final class LogState {
      * checkpoint, and the deleted segments then still await their removal. Otherwise they count as lost, also if the
      * checkpoint is missing: a needless copy costs less than a start that makes other replicas delete their records.
      */
-    private void onLaterStart() {
+    private void onLaterStart(long foundStart) {
         boolean wereDeleted = isUnrecovered()
-                && shard.resources().disk().list(files.directory()).stream()
-                        .anyMatch(name -> name.endsWith(SegmentFiles.LOG + SegmentFiles.DELETED));
+                && Arrays.stream(new SegmentListing(shard.resources().disk(), files.directory())
+                                .offsets(SegmentFiles.LOG + SegmentFiles.DELETED))
+                        .anyMatch(baseOffset -> baseOffset >= logStartOffset && baseOffset < foundStart);
         if (wereDeleted) {
             shard.requestCheckpoint(partition);
         } else {

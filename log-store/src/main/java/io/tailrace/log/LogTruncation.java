@@ -29,7 +29,7 @@ record LogTruncation(LogState state, Staging staging) {
                     state.logStartOffset());
             return state.logStartOffset();
         }
-        state.tickets().beforeTruncation(loaded, end, state.logStartOffset());
+        state.tickets().beforeTruncation(loaded, end, state.orderedStartOffset());
         cut(loaded, loaded.segments().truncateTo(offset, state.config().segments()));
         return state.logEndOffset();
     }

@@ -66,6 +66,19 @@ class LostStartTest {
     }
 
     @Test
+    void remembersRemovedSegmentsAfterATruncationAndACrash() {
+        restart(false);
+        restart(false, "00000000000000000000.log");
+        log.truncateTo(4);
+
+        disk = disk.afterCrash(new Random(1));
+        log = Logs.open(disk, DATA, CONFIG).partition(PARTITION).orElseThrow();
+
+        assertThat(log.logStartOffset()).isEqualTo(1);
+        assertThat(log.orderedStartOffset()).isZero();
+    }
+
+    @Test
     void noticesRemovedSegmentsThatNoCheckpointCovers() {
         restart(true, "00000000000000000000.log", "00000000000000000001.log");
 

@@ -15,7 +15,9 @@ import io.tailrace.cluster.replication.LeaderReplica;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.disk.StorageException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +41,9 @@ final class HostedPartition {
     private TopicImage topic;
 
     private @Nullable RemoteLog remote;
+
+    /** The followers that cannot continue this log, which has lost its start. Null if there has been none. */
+    private @Nullable Set<Integer> restarting;
 
     /** The start of the leader's local log in its last response. Set only for a follower of a tiered partition. */
     private long leaderStartOffset;
@@ -167,6 +172,26 @@ final class HostedPartition {
                 && hasEligiblePeer()
                 && offset >= log.orderedStartOffset()
                 && offset < log.logStartOffset();
+    }
+
+    /**
+     * Records that a follower would have to empty its log and start where this one does. Returns true if it must wait
+     * instead, because another replica may have the records that this log has lost. That replica will take over.
+     */
+    boolean delaysRestartOf(int followerId) {
+        if (!hasLostStart()) {
+            return false;
+        }
+        if (restarting == null) {
+            restarting = new HashSet<>();
+        }
+        restarting.add(followerId);
+        for (int replica : image().replicas()) {
+            if (replica != nodeId && !restarting.contains(replica)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns true if the leader could be replaced by a replica that has all committed records. */

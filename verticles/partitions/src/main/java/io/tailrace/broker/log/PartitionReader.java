@@ -55,7 +55,12 @@ final class PartitionReader {
 
     ReadVerdict validate(HostedPartition partition, Read.Part part, Read request) {
         try {
-            return validateOnline(partition, part, request);
+            ReadVerdict verdict = validateOnline(partition, part, request);
+            boolean waits = verdict instanceof ReadVerdict.Refused refused
+                    && refused.error() == Errors.OFFSET_OUT_OF_RANGE
+                    && request.follower() != null
+                    && partition.delaysRestartOf(request.follower().nodeId());
+            return waits ? OFFLINE : verdict;
         } catch (StorageException offline) {
             return OFFLINE;
         }

@@ -115,6 +115,17 @@ class RemovedSegmentsTest {
         assertThat(partition.leavesToOthers(0)).isTrue();
     }
 
+    /** After a crash of all nodes, no follower is eligible, although one may have all records. */
+    @Test
+    void aFollowerRestartsAtALostStartOnlyIfNoOtherReplicaCanHaveTheRecords() throws IOException {
+        start(List.of(1, 2, 3), 0);
+
+        assertThat(partition.delaysRestartOf(2)).isTrue();
+        assertThat(partition.delaysRestartOf(2)).isTrue();
+        assertThat(partition.delaysRestartOf(3)).isFalse();
+        assertThat(partition.delaysRestartOf(2)).isFalse();
+    }
+
     private void start(List<Integer> replicas, long removed) throws IOException {
         replicas.forEach(node -> controller.join(node, Uuid.randomUuid()));
         TopicImage topic = controller.createTopic("t", replicas, minInSync);
