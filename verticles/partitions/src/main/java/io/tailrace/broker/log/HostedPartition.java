@@ -179,7 +179,8 @@ final class HostedPartition {
      * instead, because another replica may have the records that this log has lost. That replica will take over.
      */
     boolean delaysRestartOf(int followerId) {
-        if (!hasLostStart()) {
+        boolean isUploaded = remote != null && log.logStartOffset() <= remote.endOffset();
+        if (!log.hasLostStart() || isUploaded) {
             return false;
         }
         if (restarting == null) {
