@@ -62,6 +62,16 @@ final class BatchFinder {
         return finder.found;
     }
 
+    /** Returns true unless the batches cover each offset from {@code from} to their end exactly once. */
+    static boolean hasGap(List<Placed> batches, long from) {
+        for (int i = 1; i < batches.size(); i++) {
+            if (batches.get(i).batch().first() != batches.get(i - 1).batch().last() + 1) {
+                return true;
+            }
+        }
+        return !batches.isEmpty() && batches.getFirst().batch().first() > from;
+    }
+
     /** Adds the batches of one slice. Returns false if it has reached {@code lastOffset}, which ends the scan. */
     private boolean scan(LogSlice slice, int position, long lastOffset) {
         int at = 0;

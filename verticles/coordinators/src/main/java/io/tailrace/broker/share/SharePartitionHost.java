@@ -222,6 +222,14 @@ final class SharePartitionHost {
 
     /** Reads the log and acquires records for the fetcher, which is called back in every case. */
     void handOut(ShareFetcher to, int index, int maxRecords, int maxBytes) {
+        handOut(to, index, maxRecords, maxBytes, false);
+    }
+
+    /**
+     * The group skips the offsets of a gap for good, and a damaged header looks like a gap. So a read that finds one is
+     * repeated with a check.
+     */
+    private void handOut(ShareFetcher to, int index, int maxRecords, int maxBytes, boolean isChecked) {
         SharePartition share = state;
         if (share == null) {
             to.passed();
@@ -235,21 +243,36 @@ final class SharePartitionHost {
                 new ReadGate(0),
                 new ByteBudget(Math.min(maxBytes, READ_BYTES)),
                 List.of(new Read.Part(partition, from, Math.min(maxBytes, READ_BYTES), leaderEpoch, -1)));
-        services.bus().ask(services.bus().shardOf(partition), read).onComplete(reply -> {
-            if (reply.failed()) {
-                reading = false;
-                fail(BusException.errorOf(reply.cause()));
-                to.passed();
-                return;
-            }
-            onRead(share, from, reply.result().results().get(0), to, index, maxRecords);
-        });
+        Runnable repeat = isChecked ? null : () -> handOut(to, index, maxRecords, maxBytes, true);
+        services.bus()
+                .ask(services.bus().shardOf(partition), isChecked ? read.checked() : read)
+                .onComplete(reply -> {
+                    if (reply.failed()) {
+                        reading = false;
+                        fail(BusException.errorOf(reply.cause()));
+                        to.passed();
+                        return;
+                    }
+                    onRead(share, from, reply.result().results().get(0), to, index, maxRecords, repeat);
+                });
     }
 
+    /** @param repeat reads again with a check; null if this read had one */
     private void onRead(
-            SharePartition share, long from, Read.Result result, ShareFetcher to, int index, int maxRecords) {
+            SharePartition share,
+            long from,
+            Read.Result result,
+            ShareFetcher to,
+            int index,
+            int maxRecords,
+            @Nullable Runnable repeat) {
         if (result.logStartOffset() > from) {
             share.logStartsAt(result.logStartOffset());
+        }
+        if (repeat != null && result.error() == Errors.NONE && result.records().isEmpty() && from < endOf(result)) {
+            result.records().release();
+            repeat.run();
+            return;
         }
         if (failure != Errors.NONE || to.isEnded() || result.records().isEmpty()) {
             result.records().release();
@@ -276,6 +299,9 @@ final class SharePartitionHost {
                         result.records().release();
                         fail(Errors.KAFKA_STORAGE_ERROR);
                         to.passed();
+                    } else if (repeat != null && BatchFinder.hasGap(found.result(), from)) {
+                        result.records().release();
+                        repeat.run();
                     } else {
                         acquire(share, from, result, found.result(), to, index, maxRecords);
                     }
@@ -324,12 +350,16 @@ final class SharePartitionHost {
         to.got(new Handout(index, Errors.NONE, result.records(), fromByte, toByte, acquired));
     }
 
+    private long endOf(Read.Result result) {
+        return services.isolation(key.groupId()) == Isolation.READ_COMMITTED
+                ? result.lastStableOffset()
+                : result.highWatermark();
+    }
+
     private void onEmptyRead(SharePartition share, long from, Read.Result result) {
         switch (result.error()) {
             case NONE -> {
-                long end = services.isolation(key.groupId()) == Isolation.READ_COMMITTED
-                        ? result.lastStableOffset()
-                        : result.highWatermark();
+                long end = endOf(result);
                 // Skip the offsets up to the end, because compaction has removed their records.
                 share.archiveGap(from, end - 1);
                 seenTo = Math.max(from, end);
