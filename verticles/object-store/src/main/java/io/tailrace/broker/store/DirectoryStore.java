@@ -146,7 +146,8 @@ public final class DirectoryStore implements ObjectStore {
                 }
             });
         } catch (RejectedExecutionException stuck) {
-            throw new IOException(root + " has not responded to earlier requests", stuck);
+            throw new IOException(
+                    threads.isShutdown() ? "the node stops" : root + " has not responded to earlier requests", stuck);
         }
         return deadlines.await(result, timeoutMs, root.toString());
     }
