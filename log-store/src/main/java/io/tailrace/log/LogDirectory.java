@@ -79,7 +79,7 @@ final class LogDirectory {
         return bypass;
     }
 
-    /** Records that all writes so far were handed to a sync. */
+    /** Called when a sync starts. Decides whether the next small appends bypass the journal. */
     void endRound() {
         bypass.endRound(syncsTogether);
     }

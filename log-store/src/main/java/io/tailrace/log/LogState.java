@@ -164,6 +164,7 @@ final class LogState {
         return idleRetentionMs;
     }
 
+    /** Sets the log start. Emptying the log at its present start does not forget that earlier segments were lost. */
     void startAt(long offset) {
         if (offset != logStartOffset) {
             startBeforeLoss = UNKNOWN;

@@ -161,7 +161,7 @@ public final class SyncTicket {
         works.forEach(work -> work.done.run());
     }
 
-    /** Tells each log directory whether one call has synced its files, which decides the cost of bypassing the journal. */
+    /** Tells each log directory whether {@code syncfs} was used. With it, syncing many segments is cheaper. */
     void reportSyncMethod() {
         together.forEach(LogDirectory::syncsTogether);
     }

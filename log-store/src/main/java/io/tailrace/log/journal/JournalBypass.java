@@ -11,16 +11,16 @@ package io.tailrace.log.journal;
  */
 public final class JournalBypass {
 
-    /** A change of the decision must save the size of a journal file divided by this. */
+    /** The bypass is switched once that would have saved the size of a journal file divided by this. */
     private static final int SAVING_DIVISOR = 4;
 
-    /** A change of the decision takes at least this many rounds. */
+    /** The minimum number of syncs before the bypass is switched on or off again. */
     private static final int MIN_ROUNDS = 8;
 
     private final JournalPolicy policy;
     private boolean isOn;
 
-    /** The bytes that the other way would have saved in recent rounds. It is never negative. */
+    /** The bytes that switching the bypass would have saved in recent rounds. It is never negative. */
     private long missedSaving;
 
     private long round;

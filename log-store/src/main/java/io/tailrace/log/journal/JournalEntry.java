@@ -41,7 +41,7 @@ public record JournalEntry(
 
     static final int HEADER_BYTES = 52;
 
-    /** The partition of an entry that only {@linkplain Journal#pad fills a block}. */
+    /** The partition number of a {@linkplain Journal#pad padding} entry, which recovery skips. */
     static final int NO_PARTITION = -1;
 
     private static final int CRC_AT = 4;

@@ -257,7 +257,7 @@ final class SharePartitionHost {
                 });
     }
 
-    /** @param repeat reads again with a check; null if this read had one */
+    /** @param repeat repeats the read with its batches validated; null if they already are */
     private void onRead(
             SharePartition share,
             long from,

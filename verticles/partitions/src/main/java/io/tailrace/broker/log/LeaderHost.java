@@ -217,7 +217,7 @@ final class LeaderHost {
         }
     }
 
-    /** If the topic has a codec of its own, the log may have other bytes than the request. */
+    /** Lets followers read the batch from the producer's request, unless the topic may have recompressed it. */
     private static void offerToFollowers(Ticket ticket, Append.Part part, AppendResult.Appended appended) {
         HostedPartition partition = ticket.partition;
         if (ticket.append.request.acks() == ACKS_ALL

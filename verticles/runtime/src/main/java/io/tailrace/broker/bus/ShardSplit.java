@@ -73,7 +73,7 @@ public final class ShardSplit<P, A> {
         shard.answers.add(answer);
     }
 
-    /** Adds an empty message for each of these shards that has no part. */
+    /** Makes each selected shard get a message, even if it has no partition of the request. */
     public void addShards(IntPredicate numbers) {
         for (int number = 0; number < byNumber.length; number++) {
             if (byNumber[number] == null && numbers.test(number)) {
