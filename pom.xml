@@ -77,7 +77,7 @@
     <!-- Fixed, so that two builds of one commit give the same bytes. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <!-- Runtime. Chosen and tried together: docs/decisions/0002-dependencies.md -->
+    <!-- Runtime. Chosen and tried together: docs/decisions/0002 -->
     <vertx.version>5.2.3</vertx.version>
     <vertx.hazelcast.version>5.2.3</vertx.hazelcast.version>
     <hazelcast.version>5.7.0</hazelcast.version>
@@ -217,7 +217,7 @@
       <dependency><groupId>com.hazelcast</groupId><artifactId>hazelcast</artifactId><version>${hazelcast.version}</version></dependency>
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-server</artifactId><version>${ratis.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>${kafka.version}</version></dependency>
-      <!-- For its generated record classes only (docs/decisions/0006-group-records.md): they need kafka-clients and nothing else. -->
+      <!-- For its generated record classes only (docs/decisions/0006): they need kafka-clients and nothing else. -->
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-group-coordinator</artifactId><version>${kafka.version}</version><exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-transaction-coordinator</artifactId><version>${kafka.version}</version><exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-share-coordinator</artifactId><version>${kafka.version}</version><exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>

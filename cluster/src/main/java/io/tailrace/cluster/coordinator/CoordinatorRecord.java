@@ -5,7 +5,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One record of a coordinator's log, in Kafka's generated classes (docs/decisions/0006-group-records.md). Immutable.
+ * One record of a coordinator's log, in Kafka's generated classes (docs/decisions/0006). Immutable.
  *
  * @param key its {@code apiKey()} is the record type
  * @param value null for a tombstone
