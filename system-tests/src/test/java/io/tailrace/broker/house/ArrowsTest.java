@@ -38,7 +38,7 @@ final class ArrowsTest {
     private static final String TESTS =
             ArrowsTest.class.getProtectionDomain().getCodeSource().getLocation().getPath();
 
-    private static final JavaClasses CLASSES = new ClassFileImporter()
+    static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
             .withImportOption(location -> !location.contains("-tests.jar") && !location.contains(TESTS))
             .withImportOption(location -> !location.contains("/io/tailrace/support/"))

@@ -34,7 +34,7 @@ import org.apache.kafka.common.Uuid;
  *                                                                    is 0, false, or empty: components are only ever added at the end
  * sealed    := name text (simple, of the record), record
  * int, long, short := i64     boolean := u8     text := length i32, UTF-8     uuid := i64, i64     enum := name text
- * bytes     := length i32, bytes
+ * bytes     := length i32, bytes     double := its IEEE 754 bits, i64
  * optional  := u8, value if 1     list := count i32, values     map := count i32, (key, value)*     partition := topic text, i64
  * </pre>
  */
@@ -82,6 +82,8 @@ public final class RecordWire {
             out.appendLong(((Number) value).longValue());
         } else if (raw == Short.class) {
             out.appendLong((Short) value);
+        } else if (raw == Double.class) {
+            out.appendLong(Double.doubleToLongBits((Double) value));
         } else if (raw == boolean.class) {
             out.appendByte((byte) ((Boolean) value ? 1 : 0));
         } else if (raw == String.class) {
@@ -215,6 +217,8 @@ public final class RecordWire {
                 return number();
             } else if (raw == short.class || raw == Short.class) {
                 return (short) number();
+            } else if (raw == Double.class) {
+                return Double.longBitsToDouble(number());
             } else if (raw == boolean.class) {
                 return flag();
             } else if (raw == String.class) {
