@@ -17,6 +17,7 @@ import io.tailrace.log.recovery.LogCheckpoint;
 import io.tailrace.log.recovery.UnloadedLog;
 import io.tailrace.log.segment.SegmentFiles;
 import io.tailrace.log.segment.SegmentListing;
+import io.tailrace.log.segment.Segments;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.function.Supplier;
@@ -343,11 +344,14 @@ final class LogState {
     }
 
     private LoadedLog open() {
+        // Only a crash tears batches. Otherwise the files must reach the known end, and an invalid batch before it is
+        // corruption: it may have been acknowledged, even if the segment was not synced.
+        long trustedEnd = isUnrecovered() ? Math.min(syncs.syncedEndOffset(), logEndOffset) : logEndOffset;
         LoadedLog found = shard.loader(this::retire)
                 .load(
                         files.directory(),
                         config.segments(),
-                        Math.min(syncs.syncedEndOffset(), logEndOffset),
+                        trustedEnd,
                         journalEnd(),
                         logStartOffset,
                         tickets.pendingEpochs(),
@@ -375,14 +379,32 @@ final class LogState {
         } else if (logEndOffset > syncs.syncedEndOffset() || found.wasCut()) {
             // Schedule a sync for the batches above the recovery point and for a removed torn tail, even if nothing
             // more is appended.
-            found.segments().addUnsyncedFrom(syncs.syncedEndOffset());
+            addUnsynced(found.segments());
             syncs.filesChanged();
             shard.unsynced().add(log);
         } else if (found.segments().active().sizeBytes() == 0) {
             // the active segment is empty, so the roll that sealed its predecessor may not be synced yet
-            found.segments().addUnsyncedFrom(syncs.syncedEndOffset());
+            addUnsynced(found.segments());
         }
         return found;
+    }
+
+    /** A full disk can interrupt this without harm, because the files that this process wrote are tracked already. */
+    private void addUnsynced(Segments segments) {
+        ifSpace(() -> segments.addUnsyncedFrom(syncs.syncedEndOffset()));
+    }
+
+    /** Runs work that may stay incomplete. Returns false if the disk was full, and throws any other failure. */
+    static boolean ifSpace(Runnable work) {
+        try {
+            work.run();
+            return true;
+        } catch (StorageException e) {
+            if (e.kind() != Kind.NO_SPACE) {
+                throw e;
+            }
+            return false;
+        }
     }
 
     /**
@@ -557,11 +579,14 @@ final class LogState {
         }
     }
 
-    /** Reloads the log but keeps the given leader epochs, which are not on disk yet. */
+    /**
+     * Reloads the log but keeps the given leader epochs, which are not on disk yet. If the disk is too full for that,
+     * the next use loads the log.
+     */
     void reload(LeaderEpochs epochs) {
         epochsAtReload = epochs;
         unload();
-        loaded();
+        ifSpace(this::loaded);
     }
 
     /** Loads the log from the directory to which it has just moved, and reuses the leader epochs and the producer state from before the move. */

@@ -105,7 +105,9 @@ final class LogTickets {
             ticket.write(
                     logDir,
                     files.file(LogLoader.LEADER_EPOCHS),
-                    state.loaded().epochs().checkpoint());
+                    state.loaded().epochs().checkpoint(),
+                    List.of(),
+                    true);
             epochsInTicket = pendingEpochs;
         }
         if (unsynced.isDirectory()) {
@@ -131,6 +133,9 @@ final class LogTickets {
      * the batch headers instead.
      */
     private boolean writeSnapshot(boolean closing) {
+        if (!LogState.ifSpace(state::loaded)) {
+            return false;
+        }
         LoadedLog loaded = state.loaded();
         if (loaded.producers().hasCorruptMarker()) {
             return false;
@@ -254,10 +259,12 @@ final class LogTickets {
 
     /**
      * Advances the log's durable end offset after a successful sync, unless the log was truncated while the sync ran.
+     *
+     * @param lackedRoom true if a full disk may have kept the sync from writing the epoch file
      */
-    void synced(SyncTicket.Promise promise) {
+    void synced(SyncTicket.Promise promise, boolean lackedRoom) {
         if (promise.writesEpochs()) {
-            if (pendingEpochs.equals(epochsInTicket)) {
+            if (!lackedRoom && pendingEpochs.equals(epochsInTicket)) {
                 pendingEpochs = List.of();
             }
             epochsInTicket = List.of();
@@ -302,18 +309,22 @@ final class LogTickets {
         boolean leavesJournal = syncs.wasJournaled();
         if (leavesJournal) {
             syncNow(loaded);
-            journalFloor = logDir.journal().lastSequence();
-            logDir.journal().forget(state.log());
-            shard.journaled().remove(state.log());
-            syncs.leaveJournal();
         }
+        long floor = leavesJournal ? logDir.journal().lastSequence() : journalFloor;
         long recoveryPoint = Math.min(endOffset, syncs.syncedEndOffset());
         // A changed log start offset also needs a truncation note, because no checkpoint may have the new offset yet.
         boolean restarts = endOffset < startOffset || startOffset != state.logStartOffset();
         if (leavesJournal || recoveryPoint < syncs.checkpointed() || restarts) {
             files.noteTruncation(
-                    new TruncationNote(shard.checkpointSequence(), recoveryPoint, startOffset, journalFloor));
+                    new TruncationNote(shard.checkpointSequence(), recoveryPoint, startOffset, floor));
             syncs.truncationNoted();
+        }
+        // This comes last. If the disk has no space for the note, the next attempt must still invalidate the entries.
+        if (leavesJournal) {
+            journalFloor = floor;
+            logDir.journal().forget(state.log());
+            shard.journaled().remove(state.log());
+            syncs.leaveJournal();
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log;
 
+import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.recovery.LoadedLog;
 import io.tailrace.log.segment.Segments;
 
@@ -30,7 +31,7 @@ record LogTruncation(LogState state, Staging staging) {
             return state.logStartOffset();
         }
         state.tickets().beforeTruncation(loaded, end, state.orderedStartOffset());
-        cut(loaded, loaded.segments().truncateTo(offset, state.config().segments()));
+        complete(() -> cut(loaded, loaded.segments().truncateTo(offset, state.config().segments())));
         return state.logEndOffset();
     }
 
@@ -39,24 +40,39 @@ record LogTruncation(LogState state, Staging staging) {
         staging.requireEmpty();
         LoadedLog loaded = state.loaded();
         state.tickets().beforeTruncation(loaded, 0, offset);
-        loaded.segments().restartAt(offset);
-        loaded.epochs().clear();
-        state.startAt(offset);
-        // delete all producer snapshots, because they describe the removed records
-        state.files().removeSnapshots(any -> true);
-        cut(loaded, offset);
+        complete(() -> {
+            loaded.segments().restartAt(offset);
+            loaded.epochs().clear();
+            state.startAt(offset);
+            // delete all producer snapshots, because they describe the removed records
+            state.files().removeSnapshots(any -> true);
+            cut(loaded, offset);
+        });
         state.syncs().syncedTo(offset); // the empty log has no unsynced records below its new start
+    }
+
+    /**
+     * Runs steps that cannot be undone, and need no space on most file systems. If they find the disk full anyway, the
+     * log goes offline, because callers take NO_SPACE to mean that nothing has changed.
+     */
+    private static void complete(Runnable steps) {
+        try {
+            steps.run();
+        } catch (StorageException e) {
+            throw LogDirectory.offline(e);
+        }
     }
 
     private void cut(LoadedLog loaded, long endOffset) {
         state.endAt(endOffset);
+        state.sizeBytes(loaded.segments().sizeBytes());
         loaded.epochs().truncateFromEnd(endOffset);
         state.tickets().epochsRewritten(loaded.epochs());
         state.syncs().truncatedTo(endOffset);
         state.cleaning().cutTo(endOffset);
         state.files().removeSnapshots(offset -> offset > endOffset);
         loaded.segments().unsynced().directory();
-        loaded.segments().flushIndexes();
+        LogState.ifSpace(loaded.segments()::flushIndexes); // the reload rebuilds what is not written
         state.shard().unsynced().add(state.log());
         state.reload(loaded.epochs()); // rebuilds the producer state from the remaining batches
     }

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <p>{@link #append} stages batches; {@link ShardLog#endTurn} writes them and returns the failures. After a device
  * failure the log is offline until the process restarts: it rejects appends with KAFKA_STORAGE_ERROR and serves no
  * reads. Appends and reads return that as a value. The other methods throw {@link StorageException}, which takes the
- * log offline unless its kind is NO_SPACE.
+ * log offline unless its kind is NO_SPACE. A truncation that throws NO_SPACE has removed no record, and can be repeated.
  *
  * <p>Segments, indexes, epochs and producers are loaded on first use.
  */

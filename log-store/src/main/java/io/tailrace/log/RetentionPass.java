@@ -26,8 +26,13 @@ final class RetentionPass {
                 log.logStartOffset(),
                 highWatermark,
                 log.shard().timestamp(nowMs));
-        if (count == retained.size()) { // the active segment has expired too, so replace it with an empty one
-            segments.roll(segments.endOffset(), nowMs);
+        // If the active segment has expired too, an empty one replaces it. That takes space, so a full disk must not
+        // keep the older segments, whose deletion frees some.
+        if (count == retained.size() && !LogState.ifSpace(() -> segments.roll(segments.endOffset(), nowMs))) {
+            count--;
+        }
+        if (count > 0 && !LogState.ifSpace(segments.all().get(count)::createFile)) {
+            count--;
         }
         if (count > 0) {
             log.tickets().syncSnapshotNow();

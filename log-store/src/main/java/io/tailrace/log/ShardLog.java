@@ -357,7 +357,7 @@ public final class ShardLog implements AutoCloseable {
     /** Handles a successful sync, and advances the durable end offsets of the logs that it covered. */
     public void onSynced(SyncTicket ticket) {
         boolean isBackground = finish(ticket);
-        ticket.promises().forEach(promise -> promise.log().tickets().synced(promise));
+        ticket.promises().forEach(promise -> promise.log().tickets().synced(promise, ticket.lackedRoom()));
         assert ticket.promises().stream()
                 .allMatch(promise -> promise.log().state().checkInvariants());
         if (!ticket.promises().isEmpty()) {
@@ -397,7 +397,7 @@ public final class ShardLog implements AutoCloseable {
         }
         for (SyncTicket.Promise promise : ticket.promises()) {
             if (promise.log().logDir().fault() == null) {
-                promise.log().tickets().synced(promise);
+                promise.log().tickets().synced(promise, ticket.lackedRoom());
             }
         }
         return failures;

@@ -174,12 +174,8 @@ public final class SyncTicket {
         directories.computeIfAbsent(directory, key -> new LinkedHashSet<>()).add(path);
     }
 
-    void write(LogDirectory directory, Path file, byte[] content) {
-        write(directory, file, content, List.of(), false);
-    }
-
     /**
-     * Like {@link #write}, and then deletes the {@code replaced} files.
+     * Writes a small file atomically, and then deletes the {@code replaced} files.
      *
      * @param onlyIfRoom whether a full disk may skip the write; {@link #lackedRoom} reports that
      */

@@ -502,7 +502,8 @@ public final class Segment {
         return end;
     }
 
-    void createFile() {
+    /** Creates the file unless it exists. */
+    public void createFile() {
         if (!exists) {
             log.create();
             exists = true;

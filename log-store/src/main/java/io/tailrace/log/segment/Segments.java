@@ -494,6 +494,8 @@ public final class Segments {
         if (mark.active().exists()) {
             mark.active().log().use().truncate(mark.sizeBytes());
             unsynced.file(mark.active().log(), false);
+        } else {
+            unsynced.forget(mark.active().log()); // the file could not be created, so its sync would fail
         }
     }
 
@@ -554,6 +556,9 @@ public final class Segments {
         } catch (StorageException e) {
             if (e.kind() == Kind.NOT_FOUND) {
                 return false;
+            }
+            if (e.kind() == Kind.NO_SPACE) {
+                return resources.disk().delete(file); // a new name may need space that a deletion does not
             }
             throw e;
         }

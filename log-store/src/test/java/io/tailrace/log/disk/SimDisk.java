@@ -48,6 +48,7 @@ public final class SimDisk implements Disk {
     private int failingWrites;
     private int failingSyncs;
     private long operationsLeft = Long.MAX_VALUE;
+    private long allocationsLeft = Long.MAX_VALUE;
     private boolean isOff;
     private long operations;
     private long writes;
@@ -91,6 +92,16 @@ public final class SimDisk implements Disk {
     /** As on btrfs, ZFS or below a snapshot: writing over bytes needs as much space as writing new ones. */
     public void copiesOnWrite(boolean copies) {
         copiesOnWrite = copies;
+    }
+
+    /** Lets this many writes and new names succeed. All later ones fail for lack of space, until the next call. */
+    public void fullAfter(long allocations) {
+        allocationsLeft = allocations;
+    }
+
+    /** Returns true if an operation has failed because of {@link #fullAfter}. */
+    public boolean hasRefused() {
+        return allocationsLeft < 0;
     }
 
     /** The next writes fail with an I/O error, having written an unknown part. */
@@ -274,7 +285,8 @@ public final class SimDisk implements Disk {
 
     /** A full copy-on-write file system cannot change a directory either. */
     private void needRoomForName(Path name) {
-        if (copiesOnWrite && capacityBytes != Long.MAX_VALUE && usedBytes() + NAME_BYTES > capacityBytes) {
+        if (allocationsLeft-- <= 0
+                || (copiesOnWrite && capacityBytes != Long.MAX_VALUE && usedBytes() + NAME_BYTES > capacityBytes)) {
             throw new StorageException(Kind.NO_SPACE, "no space left for the name " + name);
         }
     }
@@ -327,6 +339,10 @@ public final class SimDisk implements Disk {
             if (failingWrites > 0) {
                 failingWrites--;
                 throw new StorageException(Kind.IO, "write error on " + path);
+            }
+            if (allocationsLeft-- <= 0) {
+                file.write((int) position, bytes, total / 2);
+                throw new StorageException(Kind.NO_SPACE, "no space left for " + path);
             }
             long needed = copiesOnWrite ? total : Math.max(0, position + total - file.size);
             if (capacityBytes != Long.MAX_VALUE && usedBytes() + needed > capacityBytes) {
