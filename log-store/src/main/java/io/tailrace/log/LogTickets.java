@@ -315,8 +315,7 @@ final class LogTickets {
         // A changed log start offset also needs a truncation note, because no checkpoint may have the new offset yet.
         boolean restarts = endOffset < startOffset || startOffset != state.logStartOffset();
         if (leavesJournal || recoveryPoint < syncs.checkpointed() || restarts) {
-            files.noteTruncation(
-                    new TruncationNote(shard.checkpointSequence(), recoveryPoint, startOffset, floor));
+            files.noteTruncation(new TruncationNote(shard.checkpointSequence(), recoveryPoint, startOffset, floor));
             syncs.truncationNoted();
         }
         // This comes last. If the disk has no space for the note, the next attempt must still invalidate the entries.

@@ -31,7 +31,8 @@ record LogTruncation(LogState state, Staging staging) {
             return state.logStartOffset();
         }
         state.tickets().beforeTruncation(loaded, end, state.orderedStartOffset());
-        complete(() -> cut(loaded, loaded.segments().truncateTo(offset, state.config().segments())));
+        complete(() ->
+                cut(loaded, loaded.segments().truncateTo(offset, state.config().segments())));
         return state.logEndOffset();
     }
 

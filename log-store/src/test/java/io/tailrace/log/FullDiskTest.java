@@ -190,7 +190,8 @@ class FullDiskTest {
             List<Object> records = new ArrayList<>(List.of(end, log.abortedTransactions(start, end)));
             for (long offset = start; offset < end; ) {
                 LogRead.Records batch = (LogRead.Records) log.read(offset, 1, end, true);
-                records.add(List.of(offset, log.epochAt(offset), Logs.copy(batch).getInt(17))); // the CRC
+                records.add(
+                        List.of(offset, log.epochAt(offset), Logs.copy(batch).getInt(17))); // the CRC
                 offset = batch.endOffset();
                 batch.release();
             }

@@ -39,6 +39,13 @@ public sealed interface FollowerEvent {
     /** The log refused the batches. */
     record AppendRefused(Errors error) implements FollowerEvent {}
 
+    /**
+     * The log has failed during a step, for example on a full disk, so some effects of that step were not applied.
+     *
+     * @param highWatermark the high watermark before that step
+     */
+    record StepFailed(long highWatermark) implements FollowerEvent {}
+
     /** The log's durable end offset has advanced. */
     record Synced() implements FollowerEvent {}
 

@@ -165,7 +165,8 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
     public List<FollowerEffect> step(FollowerEvent event, long nowMs) {
         long highWatermarkBefore = highWatermark.offset();
         List<FollowerEffect> effects = handle(event, nowMs);
-        assert checkInvariants(effects, highWatermarkBefore);
+        assert checkInvariants(
+                effects, event instanceof FollowerEvent.StepFailed ? highWatermark.offset() : highWatermarkBefore);
         return effects;
     }
 
@@ -219,6 +220,7 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
             }
             case FollowerEvent.Written written -> onWritten();
             case FollowerEvent.AppendRefused refused -> pause(nowMs);
+            case FollowerEvent.StepFailed failed -> onStepFailed(failed.highWatermark(), nowMs);
             case FollowerEvent.Synced synced -> state == State.SYNCING ? settle() : List.of();
             case FollowerEvent.Pipelined pipelined -> {
                 if (state == State.SYNCING) {
@@ -276,6 +278,13 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         asked = null;
         readyAtMs = nowMs + BACKOFF_MS;
         return settle();
+    }
+
+    /** Takes back a high watermark that assumed a restart of the log, or a new log start, which has not happened. */
+    private List<FollowerEffect> onStepFailed(long highWatermarkBefore, long nowMs) {
+        highWatermark.truncateTo(highWatermarkBefore);
+        highWatermark.advanceTo(log.logStartOffset());
+        return pause(nowMs);
     }
 
     private List<FollowerEffect> onAnswer(FetchPosition position, FetchAnswer answer, long nowMs) {

@@ -174,6 +174,19 @@ class FollowerReplicaTest {
     }
 
     @Test
+    void takesTheHighWatermarkBackIfTheLogCouldNotRestart() {
+        log.has(4, 0, 10);
+        highWatermark.advanceTo(7);
+        follow();
+        answer(new FetchAnswer(Errors.OFFSET_OUT_OF_RANGE, -1, 50, null, -1));
+
+        assertThat(step(new FollowerEvent.StepFailed(7))).isEmpty();
+
+        assertThat(highWatermark.offset()).isEqualTo(7);
+        assertThat(follower.readyAtMs()).isEqualTo(nowMs + FollowerReplica.BACKOFF_MS);
+    }
+
+    @Test
     void beginsAnewWhenNothingIsLeftToCompareWith() {
         log.has(1, 0, 10); // the leader has deleted all below 8, and epoch 1 ended there
         follow();

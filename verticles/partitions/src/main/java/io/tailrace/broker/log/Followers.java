@@ -108,9 +108,9 @@ final class Followers {
             window.forget(follower);
             return;
         }
+        long before = partition.leader().highWatermark();
         try {
             Errors refused = Errors.NONE;
-            long before = partition.leader().highWatermark();
             for (FollowerEffect effect : follower.step(event, nowMs)) {
                 switch (effect) {
                     case FollowerEffect.Truncate it -> truncate(partition, it);
@@ -125,8 +125,14 @@ final class Followers {
             if (refused != Errors.NONE) {
                 step(partition, new FollowerEvent.AppendRefused(refused), nowMs);
             }
-        } catch (StorageException offline) {
-            LOG.error("{}: the copy is offline", partition.log().topicPartition(), offline);
+        } catch (StorageException failed) {
+            if (partition.log().isOnline()) {
+                logRefusal(partition, String.valueOf(failed.getMessage()));
+                step(partition, new FollowerEvent.StepFailed(before), nowMs);
+            } else {
+                LOG.error("{}: the copy is offline", partition.log().topicPartition(), failed);
+                follower.step(new FollowerEvent.StepFailed(before), nowMs); // an offline log takes no effects
+            }
         } finally {
             FollowedPartitions.place(
                     partition, follower.isFollowing() ? copies(follower.leaderId()) : null, follower.isAsking());
@@ -183,12 +189,16 @@ final class Followers {
             case AppendResult.Duplicate old ->
                 throw new IllegalStateException("unexpected duplicate in a replicated batch: " + old);
             case AppendResult.Rejected rejected -> {
-                if (!rejected.message().equals(refusals.put(partition.key(), rejected.message()))) {
-                    LOG.warn("{}: cannot copy: {}", partition.log().topicPartition(), rejected.message());
-                }
+                logRefusal(partition, rejected.message());
                 yield rejected.error();
             }
         };
+    }
+
+    private void logRefusal(HostedPartition partition, String reason) {
+        if (!reason.equals(refusals.put(partition.key(), reason))) {
+            LOG.warn("{}: cannot copy: {}", partition.log().topicPartition(), reason);
+        }
     }
 
     /**
