@@ -16,10 +16,13 @@ import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.tailrace.broker.bus.NodeBus;
 import io.tailrace.broker.membership.HazelcastMembership;
 import io.tailrace.broker.membership.MembershipConfig;
+import io.tailrace.broker.nodes.NodeChannel;
 import io.tailrace.broker.trust.BusTransport;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.broker.trust.OlderNodes;
 import io.tailrace.cluster.bus.Addresses;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.support.FreePorts;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
@@ -48,6 +51,7 @@ import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -297,6 +301,14 @@ class DirectMembershipTest {
                 .isInstanceOf(ExecutionException.class)
                 .cause()
                 .isInstanceOf(ReplyException.class);
+        // A channel reports that as a missing receiver.
+        NodeChannel<Ping, Ping> channel =
+                NodeChannel.withCodec(one.vertx(), new NoMetadata(), Addresses::backup, Ping.class, "ping");
+        assertThatThrownBy(() -> done(channel.ask(2, new Ping(1), 600_000)))
+                .cause()
+                .hasMessage("node 2 does not serve this request yet")
+                .isInstanceOfSatisfying(ReplyException.class, failure -> assertThat(failure.failureType())
+                        .isEqualTo(ReplyFailure.NO_HANDLERS));
         assertThat(two.membership().isActive()).isTrue();
     }
 
@@ -410,6 +422,18 @@ class DirectMembershipTest {
         listen(start(2), "anew");
         allKnowAll();
         assertThat(done(ask(one, 2))).isEqualTo("anew");
+    }
+
+    record Ping(int number) {}
+
+    private static final class NoMetadata implements MetadataView {
+        @Override
+        public ClusterImage image() {
+            return ClusterImage.empty("");
+        }
+
+        @Override
+        public void onChange(Consumer<ClusterImage> listener) {}
     }
 
     /** As that of a part that has not started on the other node. */

@@ -14,6 +14,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.eventbus.DeliveryOptions;
 import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.eventbus.ReplyException;
+import io.vertx.core.eventbus.ReplyFailure;
 import io.vertx.core.internal.VertxInternal;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -105,7 +106,18 @@ public final class NodeChannel<Q, R> {
     private Future<R> send(int nodeId, Q request, long timeoutMs) {
         DeliveryOptions options = requests.options().setSendTimeout(Math.max(1, timeoutMs));
         return bus.ask(addresses.apply(nodeId), requests.encode(request), options)
-                .map(reply -> responses.decode(reply.body()));
+                .transform(reply -> reply.succeeded()
+                        ? Future.succeededFuture(responses.decode(reply.result().body()))
+                        : Future.failedFuture(translate(nodeId, reply.cause())));
+    }
+
+    /** A node registers a codec when it starts to serve the channel, so one without the codec has no receiver. */
+    private static Throwable translate(int nodeId, Throwable failure) {
+        return failure instanceof ReplyException it
+                        && it.failureType() == ReplyFailure.ERROR
+                        && String.valueOf(it.getMessage()).startsWith("No message codec")
+                ? new ReplyException(ReplyFailure.NO_HANDLERS, "node " + nodeId + " does not serve this request yet")
+                : failure;
     }
 
     private Promise<R> promise() {
