@@ -5,6 +5,7 @@
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
   <appender name="STDOUT" class="ch.qos.logback.core.ConsoleAppender">
     <target>${tailrace.log.target:-System.out}</target>
+    <filter class="io.tailrace.broker.command.ClosingListenerFilter"/>
     <encoder>
       <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %-24logger{0} %replace(%msg){'[\r\n]+', ' | '}%n%ex{20}</pattern>
     </encoder>
