@@ -14,7 +14,7 @@ export function backupCard(page) {
     refresh(frame, state.place !== null && h('section', { class: 'card' },
       h('header', null, h('h2', null, 'Backup'), state.problem ? badge('behind', 'bad') : badge('up to date', 'good')),
       h('p', { class: 'why' },
-        state.ageMs === null ? 'There is no point to restore yet in ' : `The newest point is ${duration(state.ageMs)} old, and has ${size(state.bytes)} of records in `,
+        state.ageMs === null ? 'This node knows of no point to restore yet in ' : `The newest point is ${duration(state.ageMs)} old, and has ${size(state.bytes)} of records in `,
         h('span', { class: 'mono' }, state.place), '.'),
       state.problem && h('p', { class: 'why', role: 'status' }, `Reason: ${state.problem}.`)));
   });

@@ -181,13 +181,16 @@ final class BackupVerbs {
         if (call.has("--json")) {
             call.out().println(Json.text(shown));
         } else {
-            call.out().println("Backup " + shown.get("backup") + " in " + shown.get("place"));
+            String name = rows.getOrDefault(BackupProtocol.BACKUP, "");
+            boolean isLoaded = !name.isEmpty();
+            call.out().println("Backup " + (isLoaded ? name + " " : "") + "in " + shown.get("place"));
             call.out()
                     .println(point.map(it -> "Newest point: " + it + ", " + shown.get("ageSeconds") + " s ago, "
                                     + shown.get("bytes") + " bytes of records")
-                            .orElse("There is no point yet"));
+                            .orElse(isLoaded ? "There is no point yet" : "This node knows of no point yet"));
             call.out()
-                    .println(verified.map(it -> "Verified: " + it).orElse("Not verified yet")
+                    .println(verified.map(it -> "Verified: " + it)
+                                    .orElse(isLoaded ? "Not verified yet" : "This node knows of no verification yet")
                             + (unverified > 0 ? "; now reading " + unverified + " more objects" : ""));
             lines(rows, BackupProtocol.PROBLEM).forEach(it -> call.out().println("Problem: " + it));
             lines(rows, BackupProtocol.NOTE).forEach(it -> call.out().println("Note: " + it));

@@ -22,7 +22,8 @@ public final class ClosingListenerFilter extends Filter<ILoggingEvent> {
             return FilterReply.NEUTRAL;
         }
         StackTraceElementProxy[] frames = cause.getStackTraceElementProxyArray();
-        return frames.length > 0 && frames[0].getStackTraceElement().getClassName().endsWith(".VertxEventLoopGroup")
+        return frames.length > 0
+                        && frames[0].getStackTraceElement().getClassName().endsWith(".VertxEventLoopGroup")
                 ? FilterReply.DENY
                 : FilterReply.NEUTRAL;
     }

@@ -27,7 +27,8 @@ final class ClosingListenerFilterTest {
         configurator.setContext(context);
         configurator.doConfigure(ClosingListenerFilter.class.getResource("/logback.xml"));
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        ((OutputStreamAppender<ILoggingEvent>) context.getLogger(Logger.ROOT_LOGGER_NAME).getAppender("STDOUT"))
+        ((OutputStreamAppender<ILoggingEvent>)
+                        context.getLogger(Logger.ROOT_LOGGER_NAME).getAppender("STDOUT"))
                 .setOutputStream(out);
         Throwable closing = catchThrowable(() -> new VertxEventLoopGroup().next());
 
@@ -36,6 +37,8 @@ final class ClosingListenerFilterTest {
         context.getLogger("other").warn("another logger", closing);
         context.stop();
 
-        assertThat(out.toString(UTF_8)).contains("another cause", "another logger").doesNotContain("while closing");
+        assertThat(out.toString(UTF_8))
+                .contains("another cause", "another logger")
+                .doesNotContain("while closing");
     }
 }

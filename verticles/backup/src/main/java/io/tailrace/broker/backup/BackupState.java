@@ -42,6 +42,11 @@ public record BackupState(
         return laggingSinceMs > 0 ? laggingSinceMs : lastPointMs;
     }
 
+    /** Returns true if a controller has read the store, so that a time of 0 means "none" and not "unknown". */
+    boolean isLoaded() {
+        return !folder.isEmpty();
+    }
+
     BackupState with(String changedProblem) {
         return new BackupState(
                 folder,

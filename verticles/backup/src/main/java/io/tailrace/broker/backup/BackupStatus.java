@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /** This node's view of the cluster's backup, built from the controller's reports. Thread-safe. */
@@ -49,10 +50,33 @@ public final class BackupStatus {
     }
 
     void state(BackupState reported) {
-        if (reported.lastWholeMs() != state.lastWholeMs()) {
+        BackupState next = reported;
+        // A controller that has restarted and cannot read the store knows less about the points than this node.
+        if (!reported.isLoaded() && state.isLoaded()) {
+            next = reported.faults().isEmpty() ? state.with(reported.problem()) : state.lost(reported.problem());
+        }
+        if (next.lastWholeMs() != state.lastWholeMs()) {
             progressMs = steadyClock.getAsLong();
         }
-        state = reported;
+        state = next;
+    }
+
+    /**
+     * Returns the seconds since a time of the state, or since {@code startedMs} if that time is 0. Returns NaN while the
+     * node waits for the stored state, because a small age would be wrong then. That wait is limited, so that an alert
+     * on the age still fires if the store stays unreachable.
+     */
+    public double ageSeconds(ToLongFunction<BackupState> time, long startedMs, long nowMs) {
+        BackupState known = state;
+        if (!known.isLoaded() && !isOverdue(nowMs - startedMs)) {
+            return Double.NaN;
+        }
+        long timeMs = time.applyAsLong(known);
+        return Math.max(0, nowMs - (timeMs > 0 ? timeMs : startedMs)) / 1e3;
+    }
+
+    private boolean isOverdue(long ageMs) {
+        return (ageMs - GRACE_MS) / 2 > rules.intervalMs();
     }
 
     void secretNotes(Supplier<List<String>> source) {
@@ -112,7 +136,7 @@ public final class BackupStatus {
         Set<String> problems = new LinkedHashSet<>(known.faults());
         // After the clock was set back, the newest point has a time in the future.
         long ageMs = Math.max(nowMs - known.lastWholeMs(), steadyClock.getAsLong() - progressMs);
-        if (known.lastPointMs() == 0 || (ageMs - GRACE_MS) / 2 > rules.intervalMs()) {
+        if (known.lastPointMs() == 0 || isOverdue(ageMs)) {
             problems.add(known.problem().isEmpty() ? describeMissingReport(image) : known.problem());
         }
         incidents(known, image)

@@ -100,6 +100,39 @@ final class BackupStatusTest {
         assertThat(status.rows(nowMs)).containsEntry(BackupProtocol.VERIFIED_MS, "0");
     }
 
+    @Test
+    void hasNoAgeAfterAStartUntilItKnowsTheStoredPoint() {
+        BackupStatus status = new BackupStatus(ModelCluster.rules(HOUR_MS, 0), new NoMetadata(), () -> steadyMs);
+        long startedMs = cluster.state.lastPointMs() + HOUR_MS;
+        assertThat(status.ageSeconds(BackupState::lastWholeMs, startedMs, startedMs + 2_000))
+                .isNaN();
+        assertThat(status.ageSeconds(BackupState::lastWholeMs, startedMs, startedMs + HOUR_MS))
+                .as("an alert fires even if the store is never read")
+                .isEqualTo(3_600);
+
+        status.state(cluster.state);
+
+        assertThat(status.ageSeconds(BackupState::lastWholeMs, startedMs, startedMs + 2_000))
+                .isEqualTo(3_602);
+    }
+
+    @Test
+    void keepsTheKnownPointWhenARestartedControllerCannotReadTheStore() {
+        BackupStatus status = new BackupStatus(ModelCluster.rules(HOUR_MS, 0), new NoMetadata(), () -> steadyMs);
+        status.state(cluster.state);
+        String pointMs = Long.toString(cluster.state.lastPointMs());
+
+        status.state(BackupState.STARTING.with("the store is away"));
+        assertThat(status.rows(nowMs + HOUR_MS))
+                .containsEntry(BackupProtocol.POINT_MS, pointMs)
+                .containsEntry(BackupProtocol.PROBLEM, "the store is away");
+
+        status.state(BackupState.STARTING.lost("the store has disappeared"));
+        assertThat(status.rows(nowMs))
+                .containsEntry(BackupProtocol.POINT_MS, pointMs)
+                .containsEntry(BackupProtocol.PROBLEM, "the store has disappeared");
+    }
+
     private static final class NoMetadata implements MetadataView {
         @Override
         public ClusterImage image() {

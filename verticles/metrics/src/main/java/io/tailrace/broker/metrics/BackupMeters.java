@@ -16,24 +16,22 @@ public final class BackupMeters {
     public static void register(MeterRegistry registry, Supplier<Optional<BackupStatus>> status) {
         Supplier<Optional<BackupState>> state = () -> status.get().map(BackupStatus::state);
         long startedMs = System.currentTimeMillis();
-        Gauge.builder("tailrace.backup.age.seconds", () -> state.get()
-                        .map(it -> it.lastWholeMs() > 0 ? it.lastWholeMs() : startedMs)
-                        .map(sinceMs -> Math.max(0, System.currentTimeMillis() - sinceMs) / 1e3)
+        Gauge.builder("tailrace.backup.age.seconds", () -> status.get()
+                        .map(it -> it.ageSeconds(BackupState::lastWholeMs, startedMs, System.currentTimeMillis()))
                         .orElse(Double.NaN))
                 .description(
-                        "Age of the newest point that has all records; without one, the time since the node started")
+                        "Age of the newest point that has all records; NaN just after a start; if none is known later, the time since the start")
                 .register(registry);
         Gauge.builder(
                         "tailrace.backup.bytes",
                         () -> state.get().map(it -> (double) it.bytes()).orElse(Double.NaN))
                 .description("Bytes of the records in the newest state of the backup")
                 .register(registry);
-        Gauge.builder("tailrace.backup.verified.age.seconds", () -> state.get()
-                        .map(it -> it.verifiedMs() > 0 ? it.verifiedMs() : startedMs)
-                        .map(sinceMs -> Math.max(0, System.currentTimeMillis() - sinceMs) / 1e3)
+        Gauge.builder("tailrace.backup.verified.age.seconds", () -> status.get()
+                        .map(it -> it.ageSeconds(BackupState::verifiedMs, startedMs, System.currentTimeMillis()))
                         .orElse(Double.NaN))
                 .description(
-                        "Time since the last complete verification of the backup began; without one, since the node started")
+                        "Time since the last complete verification of the backup began; NaN just after a start; if none is known later, the time since the start")
                 .register(registry);
         Gauge.builder("tailrace.backup.problems", () -> status.get()
                         .map(it -> (double) it.problemCount(System.currentTimeMillis()))
