@@ -60,7 +60,7 @@ final class LogCleaning {
 
     /** Implements {@link PartitionLog#dirtyRatio}: returns the uncompacted fraction of the log if compaction is due. */
     OptionalDouble dirtyRatio(long highWatermark, long nowMs) {
-        if (isPaused || !state.config().compaction().compacts() || state.fault() != null) {
+        if (!isCleanable()) {
             return OptionalDouble.empty();
         }
         LoadedLog loaded = state.loaded();
@@ -74,9 +74,16 @@ final class LogCleaning {
         return plan.isDue() ? OptionalDouble.of(plan.dirtyRatio()) : OptionalDouble.empty();
     }
 
+    private boolean isCleanable() {
+        return !isPaused
+                && state.config().compaction().compacts()
+                && state.fault() == null
+                && (claim == null || !claim.hasFailed());
+    }
+
     /** Implements {@link PartitionLog#mayBeDirty}: checks, without loading the log, whether it may need compaction. */
     boolean mayBeDirty(long nowMs) {
-        if (isPaused || !state.config().compaction().compacts() || state.fault() != null) {
+        if (!isCleanable()) {
             return false;
         }
         if (state.inMemory() != null) {

@@ -79,6 +79,21 @@ class LogCleaningTest {
     }
 
     @Test
+    void aFailedPassIsNotRepeatedUntilTheLogIsTruncatedOrReplaced() {
+        claim().claim().fail();
+        write(40);
+        assertThat(log.claimForCleaning(log.logEndOffset(), 0)).isEmpty();
+
+        log.truncateTo(40);
+        claim().claim().fail();
+
+        shard.delete(PARTITION);
+        log = shard.create(PARTITION, new Uuid(1, 1), CONFIG, 0);
+        write(40);
+        assertThat(takeIn(claim())).isTrue();
+    }
+
+    @Test
     void aDeletionVoidsTheClaim() {
         ClaimedPlan claimed = claim();
         CompactionResult result = run(claimed);

@@ -3,19 +3,12 @@ package io.tailrace.cluster.bus;
 
 import io.tailrace.log.compaction.ClaimedPlan;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Asks a shard for the log that needs compaction most. The shard reserves the returned log for the log cleaner, which
  * is free not to compact it.
- *
- * @param except the logs to skip
  */
-public record FindCleanable(Set<PartitionKey> except) implements LogRequest<FindCleanable.Reply> {
-
-    public FindCleanable {
-        except = Set.copyOf(except);
-    }
+public record FindCleanable() implements LogRequest<FindCleanable.Reply> {
 
     public record Reply(Optional<Candidate> candidate) {}
 

@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class CleaningClaim {
 
     private final AtomicBoolean isVoid = new AtomicBoolean();
+    private volatile boolean hasFailed;
 
     /** Returns true if the claim was revoked, which is permanent. */
     public boolean isVoid() {
@@ -24,5 +25,14 @@ public final class CleaningClaim {
     /** Invalidates the claim, because the log has changed. */
     public void revoke() {
         isVoid.set(true);
+    }
+
+    /** Records that the pass has failed, and would fail again. The log issues no other claim until it revokes this one. */
+    public void fail() {
+        hasFailed = true;
+    }
+
+    public boolean hasFailed() {
+        return hasFailed;
     }
 }

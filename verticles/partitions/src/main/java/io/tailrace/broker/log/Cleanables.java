@@ -25,13 +25,12 @@ final class Cleanables {
         this.partitions = partitions;
     }
 
-    FindCleanable.Reply find(FindCleanable request, long nowMs) {
+    FindCleanable.Reply find(long nowMs) {
         HostedPartition best = null;
         double bestRatio = -1;
         for (HostedPartition partition : partitions.all()) {
             // Skip logs that are not loaded into memory. Housekeeping loads a log when its compaction may be due.
-            boolean isOut = !partition.log().isInMemory() || request.except().contains(partition.key());
-            double ratio = isOut ? -1 : dirtyRatio(partition, nowMs);
+            double ratio = partition.log().isInMemory() ? dirtyRatio(partition, nowMs) : -1;
             if (ratio > bestRatio) {
                 best = partition;
                 bestRatio = ratio;

@@ -21,10 +21,8 @@ import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.ThreadingModel;
 import io.vertx.core.VerticleBase;
-import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,7 +33,8 @@ import org.slf4j.LoggerFactory;
  * dirtiest of those in small steps, and hands the new segments to the log's shard one by one. The shards continue to
  * append and read meanwhile; this class never touches their state.
  *
- * <p>A log that cannot be compacted is skipped until the node restarts, so a damaged one is not read over and over.
+ * <p>A log that cannot be compacted is skipped until it is truncated, replaced or opened again, so a damaged one is
+ * not read over and over.
  */
 public final class CleanerVerticle extends VerticleBase {
 
@@ -48,7 +47,6 @@ public final class CleanerVerticle extends VerticleBase {
     private final Disk disk;
     private final SyncPriority priority;
     private final Supplier<CleanerRules> rules;
-    private final Set<PartitionKey> uncleanable = new HashSet<>();
     private @Nullable OffsetMap map;
     private @Nullable CompactionTask task;
     private final PendingAnswers pending = new PendingAnswers();
@@ -83,7 +81,7 @@ public final class CleanerVerticle extends VerticleBase {
     }
 
     private void findWork() {
-        List<Future<FindCleanable.Reply>> replies = bus.askAll(new FindCleanable(uncleanable));
+        List<Future<FindCleanable.Reply>> replies = bus.askAll(new FindCleanable());
         pending.await(Future.join(replies)).onComplete(answered -> {
             List<Candidate> candidates = replies.stream()
                     .filter(Future::succeeded)
@@ -142,7 +140,7 @@ public final class CleanerVerticle extends VerticleBase {
             return;
         } catch (RuntimeException damaged) { // decompression or rewriting has found a malformed record
             dropTask();
-            markUncleanable(chosen.partition(), damaged);
+            markUncleanable(chosen, damaged);
             return;
         }
         long pauseMs = priority.pauseMs(
@@ -170,13 +168,13 @@ public final class CleanerVerticle extends VerticleBase {
                         .onFailure(
                                 lost -> LOG.warn("{}: could not notify the shard", partition.topicPartition(), lost));
             }
-            markUncleanable(partition, failed);
+            markUncleanable(chosen, failed);
         }
     }
 
-    private void markUncleanable(PartitionKey partition, Exception cause) {
-        LOG.error("{}: cannot be compacted, and will not be until the next start", partition.topicPartition(), cause);
-        uncleanable.add(partition);
+    private void markUncleanable(Candidate chosen, Exception cause) {
+        LOG.error("{}: cannot be compacted, and will not be until the log is replaced or the node restarts", chosen.partition().topicPartition(), cause);
+        chosen.claimed().claim().fail();
         backOff();
     }
 
@@ -185,7 +183,7 @@ public final class CleanerVerticle extends VerticleBase {
         if (result.cleanedTo() <= plan.firstDirtyOffset()) {
             discard(plan, result, 0);
             markUncleanable(
-                    chosen.partition(),
+                    chosen,
                     new IllegalStateException(
                             "log.cleaner.dedupe.buffer.size=" + rules.get().mapBytes()
                                     + " has no room for the keys of one batch at offset " + plan.firstDirtyOffset()));

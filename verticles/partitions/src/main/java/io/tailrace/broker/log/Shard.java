@@ -331,7 +331,7 @@ final class Shard implements ReadPipeline.Host {
             case DescribeSegments describe -> replies.reply(call, TieredLogs.describe(describe, partitions, nowMs));
             case ReadForUpload read -> replies.reply(call, TieredLogs.read(read, partitions, nowMs));
             case RecallRecords recall -> replies.reply(call, recalled.handle(recall, partitions, nowMs));
-            case FindCleanable find -> replies.reply(call, cleanables.find(find, nowMs));
+            case FindCleanable find -> replies.reply(call, cleanables.find(nowMs));
             case FoundCorrupt found -> {
                 partitions.foundCorrupt(found.partition(), nowMs);
                 failures.check(partitions);

@@ -16,7 +16,6 @@ import io.vertx.junit5.VertxExtension;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -33,7 +32,7 @@ final class BusTest {
             .setThreadingModel(ThreadingModel.WORKER)
             .setWorkerPoolName("asker")
             .setWorkerPoolSize(1);
-    private static final FindCleanable QUESTION = new FindCleanable(Set.of());
+    private static final FindCleanable QUESTION = new FindCleanable();
 
     @Test
     void aSenderThatAsksAgainStaysOnItsContext(Vertx vertx) throws Exception {
