@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.replication;
 
+import java.util.stream.LongStream;
+import java.nio.ByteBuffer;
 import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -109,6 +111,55 @@ class DamagedReplicaTest {
                         assertThat(values).as(damage).isEqualTo(VALUES.subList(0, values.size()));
                     }
                 }
+            }
+        }
+    }
+
+    @Test
+    void aConsumerOfSmallBatchesGetsTheRightOffsetsOrAnError() throws Exception {
+        start(1, "1");
+        int rounds = 0;
+        for (int batch = 0; batch < VALUES.size(); batch++) {
+            for (int position : List.of(0, 6, 7)) {
+                for (int mask : List.of(1, 2, 128)) {
+                    key = PartitionKey.of(controller.createTopic("t" + rounds++, List.of(1), 1), 0);
+                    VALUES.forEach(value -> nodes.get(1).append(key, value, 30_000));
+                    flip(segment(1), Files.size(segment(1)) / 3 * batch + position, mask);
+
+                    List<Long> offsets = new ArrayList<>();
+                    Errors error = consume(offsets);
+
+                    String damage = "batch " + batch + ", byte " + position + ", mask " + mask;
+                    assertThat(offsets).as(damage).isEqualTo(LongStream.range(0, offsets.size()).boxed().toList());
+                    assertThat(error).as(damage).isEqualTo(Errors.CORRUPT_MESSAGE);
+                }
+            }
+        }
+    }
+
+    @Test
+    void aConsumerThatMeetsADamagedBaseOffsetContinuesOnAnIntactReplica() throws Exception {
+        fill(1);
+        flip(segment(1), Files.size(segment(1)) / 3 + 6, 128);
+
+        assertThat(consume(new ArrayList<>())).isIn(Errors.KAFKA_STORAGE_ERROR, Errors.NOT_LEADER_OR_FOLLOWER);
+
+        until(() -> nodes.get(2).consumed(key).equals(VALUES));
+    }
+
+    /** Collects the offsets that a consumer gets from node 1, and returns the error that stops it. */
+    private Errors consume(List<Long> offsets) {
+        while (true) {
+            Read.Result result = nodes.get(1).read(key, offsets.isEmpty() ? 0 : offsets.getLast() + 1, false);
+            if (result.records().isEmpty()) {
+                return result.error();
+            }
+            ByteBuffer bytes = ByteBuffer.allocate(result.records().sizeBytes());
+            result.records().slices().forEach(slice -> slice.copyTo(bytes));
+            result.records().release();
+            MemoryRecords.readableRecords(bytes.flip()).batches().forEach(batch -> offsets.add(batch.baseOffset()));
+            if (offsets.size() > VALUES.size() || offsets.getLast() != offsets.size() - 1) {
+                return result.error();
             }
         }
     }

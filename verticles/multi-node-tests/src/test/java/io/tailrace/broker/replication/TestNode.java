@@ -298,7 +298,7 @@ final class TestNode implements AutoCloseable {
         return result.error();
     }
 
-    private Read.Result read(PartitionKey partition, long offset, boolean fromAnyReplica) {
+    Read.Result read(PartitionKey partition, long offset, boolean fromAnyReplica) {
         return ask(partition, read(partition, offset, fromAnyReplica, 0))
                 .results()
                 .get(0);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
+import org.apache.kafka.common.protocol.Errors;
+import io.tailrace.protocol.record.RecordBatchView;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.log.LogRead;
 import io.tailrace.log.LogSlice;
@@ -30,19 +32,45 @@ final class CheckedReads {
             HostedPartition partition, Read request, long offset, LogRead.Records records, boolean isLocal) {
         boolean isPassedOn = false;
         try {
-            boolean hasGap = records.isEmpty() || records.baseOffset() > offset;
-            if (hasGap && isLocal && !partition.log().isInOrderAt(offset)) {
+            boolean startsElsewhere = records.isEmpty() || records.baseOffset() != offset;
+            if (startsElsewhere && isLocal && !partition.log().isInOrderAt(offset)) {
                 foundCorrupt(partition, offset, "offsets are out of order");
                 return null;
             }
             // The batches for a follower are checked on another thread, by VerifiedRecords.
-            isPassedOn = !request.isChecked() || records.isEmpty();
+            isPassedOn = records.isEmpty() || !(request.isChecked() || (isLocal && hasDisorderInMemory(records)));
             return isPassedOn ? records : copyIntact(partition, offset, records, isLocal);
         } finally {
             if (!isPassedOn) {
                 records.release();
             }
         }
+    }
+
+    /** Returns the error for a read that has met damage. Clients retry KAFKA_STORAGE_ERROR, and report the other. */
+    static Errors error(HostedPartition partition, Read request) {
+        boolean isLastCopy = partition.image().replicas().size() == 1;
+        return request.isChecked() || (request.follower() == null && isLastCopy)
+                ? Errors.CORRUPT_MESSAGE
+                : Errors.KAFKA_STORAGE_ERROR;
+    }
+
+    /**
+     * Returns true if the records are in memory and their offsets are out of order. A consumer cannot notice that,
+     * because the CRC does not cover a base offset. Files are not read for this check.
+     */
+    private static boolean hasDisorderInMemory(LogRead.Records records) {
+        if (!(records.slices().getFirst() instanceof LogSlice.OfMemory memory) || memory.isBorrowed()) {
+            return false;
+        }
+        long next = records.baseOffset();
+        for (RecordBatchView batch = new RecordBatchView().over(memory.bytes()); batch.next(); ) {
+            if (batch.baseOffset() < next || batch.nextOffset() > records.endOffset()) {
+                return true;
+            }
+            next = batch.nextOffset();
+        }
+        return false;
     }
 
     private static LogRead.@Nullable Records copyIntact(

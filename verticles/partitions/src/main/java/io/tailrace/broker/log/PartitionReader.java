@@ -303,11 +303,11 @@ final class PartitionReader {
             return Read.Result.refused(LogHoles.error(partition, part.fetchOffset(), request.follower() != null));
         }
         // Unless the read is the first, it may be empty merely because the response is full.
-        if ((request.isChecked() || request.follower() != null)
-                && found instanceof LogRead.Records unchecked
-                && (first || !unchecked.isEmpty())) {
+        if (found instanceof LogRead.Records stored && (first || !stored.isEmpty())) {
+            boolean mayCopy = !request.isChecked() && borrowed == null && !stored.isEmpty();
+            LogRead.Records unchecked = mayCopy ? smallReads.copyIfSmall(stored) : stored;
             found = CheckedReads.check(partition, request, part.fetchOffset(), unchecked, remote == null);
-            error = request.isChecked() ? Errors.CORRUPT_MESSAGE : error;
+            error = CheckedReads.error(partition, request);
         }
         if (!(found instanceof LogRead.Records records)) {
             budget.giveBack(granted);
@@ -343,7 +343,7 @@ final class PartitionReader {
         }
         return new Read.Result(
                 Errors.NONE,
-                request.isChecked() || borrowed != null ? records : smallReads.copyIfSmall(records),
+                records,
                 highWatermark,
                 lastStableOffset,
                 partition.startOffset(request),
