@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log;
 
+import io.tailrace.log.scrub.WrittenEnd;
 import io.tailrace.log.append.RecordFacts;
 import io.tailrace.log.compaction.ClaimedPlan;
 import io.tailrace.log.compaction.CleaningClaim;
@@ -136,6 +137,15 @@ public final class PartitionLog {
     /** Returns the exclusive end offset of the written batches, synced or not. Reads end here. */
     public long logEndOffset() {
         return state.logEndOffset();
+    }
+
+    /** Returns how far a scrub may read. It does not load the log. The files of an offline log may end anywhere. */
+    public WrittenEnd writtenEnd() {
+        long end = logEndOffset();
+        if (!isOnline()) {
+            return WrittenEnd.UNKNOWN;
+        }
+        return new WrittenEnd(end, isInMemory() || state.unloaded() != null ? epochAt(end - 1) : -1);
     }
 
     /** Returns the offset up to which appends may be acknowledged: the synced end with {@code flush.messages=1}, else the log end. */

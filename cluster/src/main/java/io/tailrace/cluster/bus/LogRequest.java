@@ -35,5 +35,6 @@ public sealed interface LogRequest<R>
                 RecallRecords,
                 FindCleanable,
                 SwapInCleaned,
+                FindWrittenEnd,
                 FoundCorrupt,
                 MoveLogs {}

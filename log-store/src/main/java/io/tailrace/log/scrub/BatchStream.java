@@ -20,8 +20,10 @@ import org.jspecify.annotations.Nullable;
 final class BatchStream {
 
     private final CRC32C crc = new CRC32C();
+    private final WrittenEnd end;
     private long offset;
     private long ceiling;
+    private boolean isActive;
     private int epoch = -1;
     private int bytesLeft;
     private int expectedCrc;
@@ -30,6 +32,10 @@ final class BatchStream {
      * The start of the current batch, relative to the chunk. It is negative if the batch started in an earlier chunk.
      */
     private long began;
+
+    BatchStream(WrittenEnd end) {
+        this.end = end;
+    }
 
     /**
      * Starts the next segment.
@@ -41,6 +47,17 @@ final class BatchStream {
         offset = Math.max(offset, baseOffset);
         ceiling = endOffset;
         bytesLeft = 0;
+    }
+
+    /** Starts the active segment, whose bytes count only up to the written end. */
+    void beginActive(long baseOffset) {
+        begin(baseOffset, end.offset());
+        isActive = true;
+    }
+
+    /** Returns true if the last written batch has been checked. */
+    boolean isAtEnd() {
+        return isActive && bytesLeft == 0 && offset >= ceiling;
     }
 
     long batchBegan() {
@@ -59,7 +76,7 @@ final class BatchStream {
             began = 0;
         }
         int start = bytes.position();
-        while (bytes.hasRemaining()) {
+        while (bytes.hasRemaining() && !isAtEnd()) {
             if (bytesLeft == 0) {
                 if (bytes.remaining() < HEADER_BYTES) {
                     return last ? "a batch is torn" : null;
@@ -95,11 +112,15 @@ final class BatchStream {
         if (bytes.get(at + MAGIC) != CURRENT_MAGIC || length < HEADER_BYTES - PREFIX_BYTES) {
             return "invalid batch header";
         }
-        if (delta < 0 || baseOffset < offset || baseOffset + delta >= ceiling) {
-            return "offsets " + baseOffset + " to " + (baseOffset + delta) + " are not in " + offset + " to " + ceiling;
+        if (delta < 0 || baseOffset < offset || baseOffset >= ceiling - delta) {
+            // The ceiling is left out, because that of the active segment rises between two scrubs.
+            return "a batch at offset " + baseOffset + " is out of order; the one before it ends at " + offset;
         }
         if (batchEpoch < epoch) {
             return "leader epoch " + batchEpoch + " comes after " + epoch;
+        }
+        if (end.epoch() >= 0 && baseOffset < end.offset() && batchEpoch > end.epoch()) {
+            return "leader epoch " + batchEpoch + " is above that of the log's end";
         }
         offset = baseOffset + delta + 1;
         epoch = batchEpoch;

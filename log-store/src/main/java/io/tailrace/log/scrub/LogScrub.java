@@ -12,7 +12,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks every batch in all segments of one log, except the segment that is still being written. It works in steps, so that its
+ * Checks every batch of one log; in the active segment, up to a {@link WrittenEnd}. It works in steps, so that its
  * worker can pace and stop it. It needs one chunk of memory, whatever size a batch declares.
  *
  * <p>It checks the CRC, and also the fields that the CRC does not cover. Even after compaction, offsets and leader epochs never
@@ -29,7 +29,11 @@ public final class LogScrub implements AutoCloseable {
     private final Path directory;
     private final long[] segments;
     private final ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
-    private final BatchStream batches = new BatchStream();
+    private final BatchStream batches;
+
+    /** The number of segments to read. The active one counts only if it has batches below the written end. */
+    private final int count;
+
     private int next;
     private long bytes;
     private @Nullable DiskFile file;
@@ -37,11 +41,17 @@ public final class LogScrub implements AutoCloseable {
     private long position;
     private @Nullable Damage damage;
 
-    /** @param directory the partition's directory; a missing one counts as empty */
-    public LogScrub(Disk disk, Path directory) {
+    /**
+     * @param directory the partition's directory; a missing one counts as empty
+     * @param end a recent end of the log; a truncation since then may look like damage
+     */
+    public LogScrub(Disk disk, Path directory, WrittenEnd end) {
         this.disk = disk;
         this.directory = directory;
         this.segments = new SegmentListing(disk, directory).offsets(SegmentFiles.LOG);
+        this.batches = new BatchStream(end);
+        int last = segments.length - 1;
+        this.count = last >= 0 && segments[last] < end.offset() ? segments.length : last;
     }
 
     /**
@@ -50,7 +60,7 @@ public final class LogScrub implements AutoCloseable {
      * @return true at the end of the log, or at the first damage
      */
     public boolean step() {
-        if (damage != null || next >= segments.length - 1) {
+        if (damage != null || next >= count) {
             return true;
         }
         long segment = segments[next];
@@ -62,7 +72,11 @@ public final class LogScrub implements AutoCloseable {
                 file = reading;
                 sizeBytes = reading.size();
                 position = 0;
-                batches.begin(segment, segments[next + 1]);
+                if (isActive()) {
+                    batches.beginActive(segment);
+                } else {
+                    batches.begin(segment, segments[next + 1]);
+                }
             }
             read(reading, segment);
         } catch (StorageException failed) {
@@ -71,7 +85,11 @@ public final class LogScrub implements AutoCloseable {
             }
             closeFile();
         }
-        return damage != null || next >= segments.length - 1;
+        return damage != null || next >= count;
+    }
+
+    private boolean isActive() {
+        return next == segments.length - 1;
     }
 
     private void read(DiskFile reading, long segment) {
@@ -85,14 +103,15 @@ public final class LogScrub implements AutoCloseable {
             damaged(segment, position - read + batches.batchBegan(), wrong);
         } else {
             position -= chunk.remaining(); // a partial header is read again with the next chunk
-            if (position >= sizeBytes || read == 0) { // a read of 0 bytes means that the file was truncated meanwhile
+            // A read of 0 bytes means that the file was truncated meanwhile.
+            if (position >= sizeBytes || read == 0 || batches.isAtEnd()) {
                 closeFile();
             }
         }
     }
 
     private void damaged(long segment, long at, String what) {
-        damage = new Damage(segment, sizeBytes, at, what);
+        damage = new Damage(segment, isActive() ? -1 : sizeBytes, at, what);
         closeFile();
     }
 

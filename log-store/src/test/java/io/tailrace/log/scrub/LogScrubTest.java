@@ -30,6 +30,7 @@ class LogScrubTest {
 
     private final SimDisk disk = new SimDisk();
     private final ShardLog shard = Logs.open(disk, Path.of("/data"), LogConfig.DEFAULT);
+    private WrittenEnd end = WrittenEnd.UNKNOWN;
 
     private PartitionLog log(int segmentBytes, int batches, int recordBytes) {
         LogConfig config = LogConfig.from(Map.of(TopicSettings.INTERNAL_SEGMENT_BYTES, Integer.toString(segmentBytes)));
@@ -39,12 +40,13 @@ class LogScrubTest {
                     .isInstanceOf(AppendResult.Appended.class);
             Logs.commit(shard);
         }
+        end = log.writtenEnd();
         shard.close(); // all is in its segment
         return log;
     }
 
     private Optional<Damage> scrub() {
-        try (LogScrub scrub = new LogScrub(disk, FILES)) {
+        try (LogScrub scrub = new LogScrub(disk, FILES, end)) {
             while (!scrub.step()) {
                 continue;
             }
@@ -68,44 +70,20 @@ class LogScrubTest {
         assertThat(scrub()).isEmpty();
     }
 
-    /** But for the leader epoch of the last batch, with which nothing can be compared. */
     @Test
-    void everyFlippedBitOfClosedSegmentsIsFound() {
+    void everyFlippedBitIsFound() {
         PartitionLog unused = log(250, 10, 10);
         long[] segments = segments();
         assertThat(segments).hasSizeGreaterThan(3);
 
-        for (int i = 0; i < segments.length - 1; i++) {
-            long lastBatch = lastBatch(segments[i]);
+        for (int i = 0; i < segments.length; i++) {
             for (long bit = 0; bit < disk.size(file(segments[i])) * 8; bit++) {
-                long at = bit / 8 - lastBatch;
-                boolean isLastEpoch =
-                        i == segments.length - 2 && at >= BatchLayout.PARTITION_LEADER_EPOCH && at < BatchLayout.MAGIC;
-                if (isLastEpoch) {
-                    continue;
-                }
                 disk.flipBit(file(segments[i]), bit);
                 assertThat(scrub()).as("segment %d bit %d", segments[i], bit).isPresent();
                 disk.flipBit(file(segments[i]), bit);
             }
         }
         assertThat(scrub()).isEmpty();
-    }
-
-    /** Position of the last batch in a segment. */
-    private long lastBatch(long segment) {
-        ByteBuffer all = ByteBuffer.allocate((int) disk.size(file(segment)));
-        try (var file = disk.open(file(segment), Disk.OpenMode.READ)) {
-            assertThat(file.read(all, 0)).isEqualTo(all.capacity());
-        }
-        int at = 0;
-        while (true) {
-            int next = at + BatchLayout.PREFIX_BYTES + all.getInt(at + BatchLayout.LENGTH);
-            if (next == all.capacity()) {
-                return at;
-            }
-            at = next;
-        }
     }
 
     @Test
@@ -124,8 +102,36 @@ class LogScrubTest {
     }
 
     @Test
-    void theSegmentThatIsWrittenIsLeftAlone() {
+    void bytesBeyondTheWrittenEndAreNoDamage() {
+        PartitionLog unused = log(1_000, 3, 10);
+
+        append(new byte[500]);
+
+        assertThat(scrub()).isEmpty();
+    }
+
+    @Test
+    void damageInTheActiveSegmentStaysTheSameWhileItGrows() {
+        PartitionLog unused = log(1_000, 3, 10);
+        disk.flipBit(file(0), 8 * 3);
+        Optional<Damage> first = scrub();
+
+        append(new byte[100]);
+        end = new WrittenEnd(end.offset() + 1, end.epoch());
+
+        assertThat(LogScrub.isSame(first, scrub())).isTrue();
+    }
+
+    private void append(byte[] bytes) {
+        try (var file = disk.open(file(0), Disk.OpenMode.WRITE)) {
+            file.write(ByteBuffer.wrap(bytes), file.size());
+        }
+    }
+
+    @Test
+    void theActiveSegmentIsLeftAloneIfItsEndIsUnknown() {
         PartitionLog unused = log(250, 10, 10);
+        end = WrittenEnd.UNKNOWN;
         long[] segments = segments();
 
         disk.flipBit(file(segments[segments.length - 1]), 8 * 40);
@@ -136,7 +142,7 @@ class LogScrubTest {
     @Test
     void aFileThatIsGoneIsNoDamage() {
         PartitionLog unused = log(250, 10, 10);
-        try (LogScrub scrub = new LogScrub(disk, FILES)) {
+        try (LogScrub scrub = new LogScrub(disk, FILES, end)) {
             disk.delete(file(segments()[1]));
             while (!scrub.step()) {
                 continue;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.simulation;
 
+import io.tailrace.protocol.record.RecordBatchView;
+import io.tailrace.protocol.record.BatchLayout;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.DiskFile;
 import io.tailrace.log.disk.SimDisk;
@@ -21,13 +23,21 @@ final class DiskDamage {
 
     private static final int MARKER_TYPE_FROM_END = 9;
 
-    /** A log that has not grown for this long has no writer. */
-    private static final long IDLE_MS = 60_000;
-
     private record ChangedByte(Path file, long bit, byte value) {
 
         long position() {
             return bit / 8;
+        }
+    }
+
+    private record Header(long baseOffset, long nextOffset, int epoch) {
+
+        Header(RecordBatchView batch) {
+            this(batch.baseOffset(), batch.nextOffset(), batch.partitionLeaderEpoch());
+        }
+
+        boolean precedes(Header other) {
+            return nextOffset <= other.baseOffset && epoch <= other.epoch;
         }
     }
 
@@ -88,13 +98,51 @@ final class DiskDamage {
     }
 
     private void flip(Path file, long bit) {
+        boolean isSegment = file.toString().endsWith(".log");
+        if (isSegment && (isChanged(file, bit) || staysInOrder(file, bit))) {
+            return;
+        }
         cluster.scheduler.log("DAMAGE node " + victim.id() + ": bit " + bit % 8 + " of byte " + bit / 8 + " of "
                 + disk().size(file) + " in " + file);
         cluster.oracle.onDamage(victim);
         disk().flipBit(file, bit);
-        if (file.toString().endsWith(".log")) {
+        // A directory that was set aside is no replica any more, so nothing repairs it.
+        if (isSegment && !file.getParent().toString().endsWith("-stray")) {
             inSegments.add(new ChangedByte(file, bit, read(file, bit / 8)));
         }
+    }
+
+    private boolean isChanged(Path file, long bit) {
+        return inSegments.stream().anyMatch(it -> it.file.equals(file) && it.bit == bit);
+    }
+
+    /**
+     * Returns true if the bit lies in a base offset or a leader epoch, whose changed value would still fit between the
+     * neighbouring batches. The CRC covers neither field, so no check can find that change.
+     */
+    private boolean staysInOrder(Path file, long bit) {
+        List<Header> headers = new ArrayList<>();
+        Header changed = null;
+        int index = -1;
+        for (Path segment : segments(file.getParent())) {
+            ByteBuffer bytes = ReplicaFiles.read(victim, segment).buffer();
+            for (RecordBatchView batch = new RecordBatchView().over(bytes); batch.next(); ) {
+                headers.add(new Header(batch));
+                long at = bit / 8 - batch.position();
+                if (segment.equals(file) && at >= 0 && at < BatchLayout.MAGIC) {
+                    bytes.put((int) (bit / 8), (byte) (bytes.get((int) (bit / 8)) ^ (1 << (bit % 8))));
+                    changed = new Header(batch);
+                    index = headers.size() - 1;
+                }
+            }
+        }
+        if (changed == null || changed.equals(headers.get(index))) {
+            return false;
+        }
+        Header last = headers.getLast();
+        headers.add(new Header(last.nextOffset, last.nextOffset, last.epoch));
+        headers.addFirst(new Header(0, 0, 0));
+        return headers.get(index).precedes(changed) && changed.precedes(headers.get(index + 2));
     }
 
     /** The node must be down. */
@@ -136,10 +184,13 @@ final class DiskDamage {
     private Optional<Path> anyFile() {
         List<Path> directories = new ArrayList<>();
         addDirectories(Host.LOG_DIRECTORY, directories);
-        List<Path> files = files(pick(directories).orElseThrow());
-        List<Path> segments =
-                files.stream().filter(it -> it.toString().endsWith(".log")).toList();
-        return pick(segments.isEmpty() || random.nextBoolean() ? files : segments);
+        Path directory = pick(directories).orElseThrow();
+        List<Path> segments = segments(directory);
+        return pick(segments.isEmpty() || random.nextBoolean() ? files(directory) : segments);
+    }
+
+    private List<Path> segments(Path directory) {
+        return files(directory).stream().filter(it -> it.toString().endsWith(".log")).toList();
     }
 
     private void addDirectories(Path directory, List<Path> all) {
@@ -168,36 +219,6 @@ final class DiskDamage {
                 || disk().size(it.file) <= it.position()
                 || read(it.file, it.position()) != it.value);
         return inSegments.stream().map(ChangedByte::toString).toList();
-    }
-
-    /** Returns the partitions whose active segment has a changed bit. The scrub reads a segment only once it is closed. */
-    List<TopicPartition> withDamagedActiveSegment() {
-        unrepaired();
-        return cluster.partitions().stream()
-                .filter(partition -> inSegments.stream()
-                        .anyMatch(it -> ReplicaFiles.segments(victim, partition).reversed().stream()
-                                .limit(1)
-                                .anyMatch(it.file::equals)))
-                .toList();
-    }
-
-    /** Undoes the changed bits in active segments that no client writes to, because nothing closes or reads these. */
-    void undoInIdleSegments() {
-        unrepaired();
-        for (ChangedByte changed : inSegments) {
-            ByteBuffer before = ReplicaFiles.read(victim, changed.file).buffer();
-            cluster.scheduler.afterMs(IDLE_MS, () -> {
-                boolean isIdle = withDamagedActiveSegment().stream()
-                                .map(partition ->
-                                        ReplicaFiles.segments(victim, partition).getLast())
-                                .anyMatch(changed.file::equals)
-                        && ReplicaFiles.read(victim, changed.file).buffer().equals(before);
-                if (isIdle && inSegments.remove(changed)) {
-                    cluster.count("changed bits in idle segments");
-                    disk().flipBit(changed.file, changed.bit);
-                }
-            });
-        }
     }
 
     private byte read(Path path, long position) {

@@ -261,13 +261,6 @@ public final class Simulation {
             await("a damaged object is neither repaired nor reported", () -> cluster.storeFaults.unnoticed(problems()));
             cluster.storeFaults.restoreObjects();
         }
-        // Time would close these segments. Their size does it sooner.
-        cluster.diskDamage.withDamagedActiveSegment().stream()
-                .map(TopicPartition::topic)
-                .distinct()
-                .filter(topic -> topic.startsWith("_") || topic.equals(Plan.BULK))
-                .forEach(this::useSmallSegments);
-        cluster.diskDamage.undoInIdleSegments();
         await("a damaged segment is not repaired", cluster.diskDamage::unrepaired);
     }
 

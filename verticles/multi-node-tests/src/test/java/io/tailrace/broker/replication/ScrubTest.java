@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.replication;
 
+import io.tailrace.log.scrub.WrittenEnd;
 import static io.tailrace.support.Eventually.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -69,7 +70,19 @@ class ScrubTest {
         until(() -> nodes.get(3).consumed(key).equals(sent));
     }
 
-    /** No scrub reads the last segment; a start does. */
+    @Test
+    void aFollowerCopiesAnIdleActiveSegmentAgain() throws Exception {
+        PartitionKey key = topic("idle", NODES);
+        fill(key);
+        Path active = files(3, key).resolve("00000000000000000009.log");
+        turnABit(active, 1_000);
+        assertThat(damage(3, key)).isPresent();
+
+        nodes.get(3).scrub();
+
+        until(() -> damage(3, key).isEmpty() && inSync(key) == 3);
+    }
+
     @Test
     void aFollowerCopiesAnewWhatItCannotLoad() throws Exception {
         PartitionKey key = topic("loaded", NODES);
@@ -216,7 +229,7 @@ class ScrubTest {
         if (nodes.get(node).described(key).filter(it -> it.logEndOffset() >= 10).isEmpty()) {
             return Optional.of(new Damage(0, 0, 0, "not all is there"));
         }
-        try (LogScrub scrub = new LogScrub(new RealDisk(), files(node, key))) {
+        try (LogScrub scrub = new LogScrub(new RealDisk(), files(node, key), new WrittenEnd(10, -1))) {
             while (!scrub.step()) {
                 continue;
             }

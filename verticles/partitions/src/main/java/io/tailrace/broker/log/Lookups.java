@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
+import io.tailrace.log.scrub.WrittenEnd;
+import io.tailrace.cluster.bus.FindWrittenEnd;
 import io.tailrace.cluster.bus.BeginVerification;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.DescribeProducers;
@@ -273,6 +275,14 @@ final class Lookups {
                         Housekeeping.key(move.log()), move.directory().toString(), move.bytes(), move.offsetLag()))
                 .toList();
         return new DescribePartitions.Reply(found, all, futures);
+    }
+
+    FindWrittenEnd.Reply writtenEnd(FindWrittenEnd request) {
+        return new FindWrittenEnd.Reply(partitions
+                .shardLog()
+                .partition(request.partition().topicPartition())
+                .map(PartitionLog::writtenEnd)
+                .orElse(WrittenEnd.UNKNOWN));
     }
 
     private long startOfClosed(PartitionLog log, PartitionKey key) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
+import io.tailrace.log.scrub.WrittenEnd;
+import io.tailrace.cluster.bus.FindWrittenEnd;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.PendingAnswers;
 import io.tailrace.cluster.bus.DescribePartitions;
@@ -23,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the closed segments of a node, one log after the other, on its own thread and at a limited rate. It checks them
+ * Reads the segments of a node, one log after the other, on its own thread and at a limited rate. It checks them
  * for corruption, which would otherwise go unnoticed until the replica becomes the leader or is the only copy left.
  *
  * <p>A log that is damaged in two checks is reported to its shard ({@link FoundCorrupt}). The shard asks the controller
@@ -126,7 +128,7 @@ public final class ScrubVerticle extends VerticleBase {
             return;
         }
         if (found == null) {
-            LOG.debug("scrub: {} bytes of closed segments in {} logs were checked", roundBytes, roundLogs);
+            LOG.debug("scrub: {} bytes in {} logs were checked", roundBytes, roundLogs);
             schedule(rules.intervalMs(), this::startRound);
             return;
         }
@@ -140,8 +142,20 @@ public final class ScrubVerticle extends VerticleBase {
      * @param known the damage that the first check found, if this is the second check
      */
     private void begin(Found found, Optional<Damage> known) {
+        pending.await(bus.ask(bus.shardOf(found.partition()), new FindWrittenEnd(found.partition())))
+                .onComplete(answered -> {
+                    if (answered.failed()) {
+                        LOG.debug("{}: only closed segments are checked", found.directory(), answered.cause());
+                    }
+                    if (!stopping) {
+                        begin(found, known, answered.succeeded() ? answered.result().end() : WrittenEnd.UNKNOWN);
+                    }
+                });
+    }
+
+    private void begin(Found found, Optional<Damage> known, WrittenEnd end) {
         try {
-            LogScrub begun = new LogScrub(disk, found.directory());
+            LogScrub begun = new LogScrub(disk, found.directory(), end);
             scrub = begun;
             work(begun, found, known);
         } catch (StorageException unreadable) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
+import io.tailrace.cluster.bus.FindWrittenEnd;
 import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.broker.nodes.NodeChannel;
@@ -332,6 +333,7 @@ final class Shard implements ReadPipeline.Host {
             case ReadForUpload read -> replies.reply(call, TieredLogs.read(read, partitions, nowMs));
             case RecallRecords recall -> replies.reply(call, recalled.handle(recall, partitions, nowMs));
             case FindCleanable find -> replies.reply(call, cleanables.find(nowMs));
+            case FindWrittenEnd find -> replies.reply(call, lookups.writtenEnd(find));
             case FoundCorrupt found -> {
                 partitions.foundCorrupt(found.partition(), nowMs);
                 failures.check(partitions);
