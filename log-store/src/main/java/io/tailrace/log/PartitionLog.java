@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log;
 
-import io.tailrace.log.scrub.WrittenEnd;
 import io.tailrace.log.append.RecordFacts;
 import io.tailrace.log.compaction.ClaimedPlan;
 import io.tailrace.log.compaction.CleaningClaim;
@@ -17,6 +16,7 @@ import io.tailrace.log.producer.TransactionTerms;
 import io.tailrace.log.recovery.LoadedLog;
 import io.tailrace.log.recovery.LogCheckpoint;
 import io.tailrace.log.recovery.UnloadedLog;
+import io.tailrace.log.scrub.WrittenEnd;
 import io.tailrace.log.segment.Segments;
 import io.tailrace.log.txn.AbortedTransaction;
 import java.nio.ByteBuffer;

@@ -114,7 +114,7 @@ final class BatchStream {
         }
         if (delta < 0 || baseOffset < offset || baseOffset >= ceiling - delta) {
             // The ceiling is left out, because that of the active segment rises between two scrubs.
-            return "a batch at offset " + baseOffset + " is out of order; the one before it ends at " + offset;
+            return "offsets " + baseOffset + " to " + (baseOffset + delta) + " do not fit at " + offset;
         }
         if (batchEpoch < epoch) {
             return "leader epoch " + batchEpoch + " comes after " + epoch;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.simulation;
 
-import io.tailrace.protocol.record.RecordBatchView;
-import io.tailrace.protocol.record.BatchLayout;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.DiskFile;
 import io.tailrace.log.disk.SimDisk;
+import io.tailrace.protocol.record.BatchLayout;
+import io.tailrace.protocol.record.RecordBatchView;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -190,7 +190,9 @@ final class DiskDamage {
     }
 
     private List<Path> segments(Path directory) {
-        return files(directory).stream().filter(it -> it.toString().endsWith(".log")).toList();
+        return files(directory).stream()
+                .filter(it -> it.toString().endsWith(".log"))
+                .toList();
     }
 
     private void addDirectories(Path directory, List<Path> all) {

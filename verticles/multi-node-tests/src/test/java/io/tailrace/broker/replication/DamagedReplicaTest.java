@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.replication;
 
-import java.util.stream.LongStream;
-import java.nio.ByteBuffer;
 import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -19,6 +17,7 @@ import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -130,7 +130,10 @@ class DamagedReplicaTest {
                     Errors error = consume(offsets);
 
                     String damage = "batch " + batch + ", byte " + position + ", mask " + mask;
-                    assertThat(offsets).as(damage).isEqualTo(LongStream.range(0, offsets.size()).boxed().toList());
+                    assertThat(offsets)
+                            .as(damage)
+                            .isEqualTo(
+                                    LongStream.range(0, offsets.size()).boxed().toList());
                     assertThat(error).as(damage).isEqualTo(Errors.CORRUPT_MESSAGE);
                 }
             }

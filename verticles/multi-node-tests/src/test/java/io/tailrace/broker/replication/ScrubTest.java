@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.replication;
 
-import io.tailrace.log.scrub.WrittenEnd;
 import static io.tailrace.support.Eventually.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,6 +9,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.log.disk.RealDisk;
 import io.tailrace.log.scrub.Damage;
 import io.tailrace.log.scrub.LogScrub;
+import io.tailrace.log.scrub.WrittenEnd;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;

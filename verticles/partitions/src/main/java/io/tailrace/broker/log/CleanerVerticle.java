@@ -173,7 +173,10 @@ public final class CleanerVerticle extends VerticleBase {
     }
 
     private void markUncleanable(Candidate chosen, Exception cause) {
-        LOG.error("{}: cannot be compacted, and will not be until the log is replaced or the node restarts", chosen.partition().topicPartition(), cause);
+        LOG.error(
+                "{}: cannot be compacted, and will not be until the log is replaced or the node restarts",
+                chosen.partition().topicPartition(),
+                cause);
         chosen.claimed().claim().fail();
         backOff();
     }

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
-import io.tailrace.log.scrub.WrittenEnd;
-import io.tailrace.cluster.bus.FindWrittenEnd;
 import io.tailrace.cluster.bus.BeginVerification;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.DescribeProducers;
 import io.tailrace.cluster.bus.FindEpochEnds;
+import io.tailrace.cluster.bus.FindWrittenEnd;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.PartitionKey;
@@ -17,6 +16,7 @@ import io.tailrace.log.PartitionLog;
 import io.tailrace.log.TimestampedOffset;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.producer.TransactionTerms;
+import io.tailrace.log.scrub.WrittenEnd;
 import io.tailrace.protocol.time.SteadyClock;
 import java.nio.file.Path;
 import java.util.ArrayList;

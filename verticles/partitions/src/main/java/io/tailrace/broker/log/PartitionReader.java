@@ -342,13 +342,7 @@ final class PartitionReader {
             throw unreadable;
         }
         return new Read.Result(
-                Errors.NONE,
-                records,
-                highWatermark,
-                lastStableOffset,
-                partition.startOffset(request),
-                aborted,
-                null);
+                Errors.NONE, records, highWatermark, lastStableOffset, partition.startOffset(request), aborted, null);
     }
 
     /** Producers wait for an in-sync follower anyway. Any other could delay them while its response waits for the disk. */

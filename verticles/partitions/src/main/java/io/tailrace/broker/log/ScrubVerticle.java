@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
-import io.tailrace.log.scrub.WrittenEnd;
-import io.tailrace.cluster.bus.FindWrittenEnd;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.PendingAnswers;
 import io.tailrace.cluster.bus.DescribePartitions;
+import io.tailrace.cluster.bus.FindWrittenEnd;
 import io.tailrace.cluster.bus.FoundCorrupt;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.scrub.Damage;
 import io.tailrace.log.scrub.LogScrub;
+import io.tailrace.log.scrub.WrittenEnd;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.ThreadingModel;
@@ -148,7 +148,10 @@ public final class ScrubVerticle extends VerticleBase {
                         LOG.debug("{}: only closed segments are checked", found.directory(), answered.cause());
                     }
                     if (!stopping) {
-                        begin(found, known, answered.succeeded() ? answered.result().end() : WrittenEnd.UNKNOWN);
+                        begin(
+                                found,
+                                known,
+                                answered.succeeded() ? answered.result().end() : WrittenEnd.UNKNOWN);
                     }
                 });
     }

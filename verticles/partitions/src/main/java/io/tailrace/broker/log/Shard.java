@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
-import io.tailrace.cluster.bus.FindWrittenEnd;
 import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.broker.nodes.NodeChannel;
@@ -18,6 +17,7 @@ import io.tailrace.cluster.bus.DescribeProducers;
 import io.tailrace.cluster.bus.DescribeSegments;
 import io.tailrace.cluster.bus.FindCleanable;
 import io.tailrace.cluster.bus.FindEpochEnds;
+import io.tailrace.cluster.bus.FindWrittenEnd;
 import io.tailrace.cluster.bus.FollowerTurn;
 import io.tailrace.cluster.bus.FoundCorrupt;
 import io.tailrace.cluster.bus.ListOffsets;
