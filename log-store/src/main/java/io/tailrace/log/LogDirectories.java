@@ -100,20 +100,26 @@ public final class LogDirectories {
         this.firstSequence = firstSequence;
     }
 
+    /** Like {@link #open(Disk, List, int)}, but keeps all spare journal files. */
+    public static LogDirectories open(Disk disk, List<Path> directories) {
+        return open(disk, directories, Integer.MAX_VALUE);
+    }
+
     /**
      * Reads the directories, creates missing ones, and removes the clean-shutdown markers. A directory that fails is
      * offline, and its partitions are unknown.
      *
+     * @param shards the number of shards. Journal files beyond their needs are deleted once no log needs their entries
      * @throws StorageException if all directories fail
      */
-    public static LogDirectories open(Disk disk, List<Path> directories) {
+    public static LogDirectories open(Disk disk, List<Path> directories, int shards) {
         FutureLogs.settle(disk, directories);
         List<Listing> listings = new ArrayList<>();
         long sequence = 0;
         for (Path path : directories) {
             try {
                 Checkpoints checkpoints = Checkpoints.read(disk, path);
-                listings.add(list(disk, path, checkpoints));
+                listings.add(list(disk, path, checkpoints, shards));
                 sequence = Math.max(sequence, checkpoints.lastSequence);
             } catch (StorageException e) {
                 listings.add(Listing.unusable(path, e));
@@ -201,7 +207,7 @@ public final class LogDirectories {
         }
     }
 
-    private static Listing list(Disk disk, Path path, Checkpoints checkpoints) {
+    private static Listing list(Disk disk, Path path, Checkpoints checkpoints, int shards) {
         List<Found> partitions = new ArrayList<>();
         List<String> deleted = new ArrayList<>();
         List<String> futures = new ArrayList<>();
@@ -241,7 +247,7 @@ public final class LogDirectories {
                 foreign,
                 List.copyOf(missing),
                 checkpoints.isWhole,
-                OldJournals.read(disk, path, unclean),
+                OldJournals.read(disk, path, unclean, shards),
                 null);
     }
 

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OldJournals {
 
-    static final OldJournals NONE = new OldJournals(null, Path.of(""), List.of(), new ConcurrentHashMap<>(), 0);
+    static final OldJournals NONE = new OldJournals(null, Path.of(""), List.of(), new ConcurrentHashMap<>(), 0, 0);
 
     private record Key(Uuid topicId, int partition) {}
 
@@ -32,13 +32,16 @@ final class OldJournals {
     private final ConcurrentHashMap<Key, List<JournalEntry>> entries;
     private final AtomicInteger waiting;
     private final AtomicBoolean isLeft;
+    private final int shards;
 
     private OldJournals(
             @Nullable Disk disk,
             Path directory,
             List<Path> files,
             ConcurrentHashMap<Key, List<JournalEntry>> entries,
-            int waiting) {
+            int waiting,
+            int shards) {
+        this.shards = shards;
         this.disk = disk;
         this.directory = directory;
         this.files = files;
@@ -52,14 +55,16 @@ final class OldJournals {
      *
      * @param unclean the number of partitions that were not closed cleanly, and so may need journal entries; if 0, the
      *     files are marked as reusable without being read
+     * @param shards the number of shards for which spare files are kept
      */
-    static OldJournals read(Disk disk, Path directory, int unclean) {
+    static OldJournals read(Disk disk, Path directory, int unclean, int shards) {
         JournalFiles journals = new JournalFiles(disk, directory);
         List<Path> files = journals.list();
         journals.removeClaimed();
+        journals.removeSurplus(shards);
         ConcurrentHashMap<Key, List<JournalEntry>> entries = new ConcurrentHashMap<>();
         if (unclean == 0) {
-            OldJournals unneeded = new OldJournals(disk, directory, files, entries, 0);
+            OldJournals unneeded = new OldJournals(disk, directory, files, entries, 0, shards);
             unneeded.setAside();
             return unneeded;
         }
@@ -67,7 +72,7 @@ final class OldJournals {
             entries.computeIfAbsent(new Key(entry.topicId(), entry.partition()), key -> new ArrayList<>())
                     .add(entry);
         }
-        return new OldJournals(disk, directory, files, entries, unclean);
+        return new OldJournals(disk, directory, files, entries, unclean, shards);
     }
 
     /** Removes and returns a partition's entries, in write order. */
@@ -97,6 +102,7 @@ final class OldJournals {
                     // Make the renames durable. If a crash restored the journals, recovery could replay batches that
                     // were truncated since.
                     directory);
+            new JournalFiles(owner, directory).removeSurplus(shards);
         } catch (StorageException e) {
             isLeft.set(true);
             if (e.kind() != Kind.NO_SPACE) {

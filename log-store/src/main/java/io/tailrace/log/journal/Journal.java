@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Journal<L> {
 
-    private static final int FILES = 2;
+    static final int FILES = 2;
 
     /**
      * If a journal file fills slowly, the segments of its logs are synced this many times while it fills, instead of

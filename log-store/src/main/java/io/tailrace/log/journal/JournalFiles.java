@@ -142,6 +142,18 @@ public final class JournalFiles {
         }
     }
 
+    /**
+     * Deletes the spare files that this number of shards cannot use. A shard may claim a spare meanwhile, so each file is
+     * unlinked in one step, and never truncated.
+     */
+    public void removeSurplus(int shards) {
+        List<String> names = OwnFiles.JOURNAL.list(disk, directory);
+        names.stream()
+                .filter(name -> name.endsWith(SPARE))
+                .limit(Math.max(0, names.size() - (long) shards * Journal.FILES))
+                .forEach(name -> disk.delete(directory.resolve(name)));
+    }
+
     /** Deletes the spare journal files that were being prepared for reuse when the node crashed. */
     public void removeClaimed() {
         for (String name : OwnFiles.JOURNAL.list(disk, directory)) {
