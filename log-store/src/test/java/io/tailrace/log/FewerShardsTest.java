@@ -69,7 +69,8 @@ class FewerShardsTest {
         return IntStream.range(0, count)
                 .mapToObj(shard -> ShardLog.open(
                         directories,
-                        new ShardLogConfig(shard, 30, 10, 0, 200, ProducerLimits.DEFAULT, journal, new FileRoom(4, 512)),
+                        new ShardLogConfig(
+                                shard, 30, 10, 0, 200, ProducerLimits.DEFAULT, journal, new FileRoom(4, 512)),
                         partition -> partition.partition() % count == shard,
                         Logs.SMALL,
                         0))

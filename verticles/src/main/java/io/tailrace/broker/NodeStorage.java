@@ -33,7 +33,8 @@ record NodeStorage(
                     dirs, config.node().id(), isNew ? config.metadata().clusterId() : clusterId);
             DiskSpace space = new DiskSpace(config.storage());
             space.look();
-            LogDirectories directories = LogDirectories.open(new RealDisk(space::seen), dirs, config.node().shards());
+            LogDirectories directories = LogDirectories.open(
+                    new RealDisk(space::seen), dirs, config.node().shards());
             List<Path> foreign = directories.foreign();
             if (!foreign.isEmpty()) {
                 LOG.warn(

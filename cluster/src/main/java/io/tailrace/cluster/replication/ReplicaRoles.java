@@ -74,6 +74,9 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
     /** The partitions that belong on this node but failed to open. */
     private final Set<TopicIdPartition> unopened = new LinkedHashSet<>();
 
+    /** The open partitions whose role the next tick takes again, because no image announces free disk space. */
+    private final Set<TopicIdPartition> delayed = new LinkedHashSet<>(0);
+
     /**
      * The broker epochs of active nodes, cached by replica list, because tens of thousands of partitions share a few
      * lists.
@@ -189,6 +192,10 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
             case RoleEvent.Opened opened -> onOpened(opened.partition(), effects);
             case RoleEvent.OpenFailed failed -> unopened.add(failed.partition());
             case RoleEvent.RoleFailed failed -> open.replace(failed.partition(), NOT_LEADING);
+            case RoleEvent.RoleDelayed it -> {
+                open.replace(it.partition(), NOT_LEADING);
+                delayed.add(it.partition());
+            }
             case RoleEvent.Unused unused -> {
                 if (isOnlyHere(unused.partition())) {
                     close(unused.partition(), Errors.NOT_LEADER_OR_FOLLOWER, effects);
@@ -198,9 +205,19 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
                 unopened.removeIf(partition -> !isHere(image, partition));
                 corruptDeleted.retainAll(unopened);
                 unopened.forEach(partition -> open(partition, true, effects));
+                retryDelayed(effects);
             }
         }
         return effects;
+    }
+
+    private void retryDelayed(List<RoleEffect> effects) {
+        for (TopicIdPartition partition : delayed) {
+            if (open.containsKey(partition)) {
+                image.topic(partition.topicId()).ifPresent(topic -> takeRole(partition, topic, effects));
+            }
+        }
+        delayed.clear();
     }
 
     private void onImage(ClusterImage newest, List<RoleEffect> effects) {

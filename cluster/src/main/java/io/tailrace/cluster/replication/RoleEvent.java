@@ -26,9 +26,12 @@ public sealed interface RoleEvent {
     /** The node could not become leader or follower of an open partition, because its log is offline. */
     record RoleFailed(TopicIdPartition partition) implements RoleEvent {}
 
+    /** The node could not take its role in an open partition, because the disk is full. The log is online. */
+    record RoleDelayed(TopicIdPartition partition) implements RoleEvent {}
+
     /** An open partition has been idle for a while. */
     record Unused(TopicIdPartition partition) implements RoleEvent {}
 
-    /** A periodic tick, which retries the partitions that failed to open. */
+    /** A periodic tick, which retries the partitions that failed to open, and the delayed roles. */
     record Ticked() implements RoleEvent {}
 }

@@ -228,6 +228,15 @@ class ReplicaRolesTest {
     }
 
     @Test
+    void triesToLeadAgainWithTheNextTickAfterAFullDisk() {
+        lead(0);
+        step(new RoleEvent.RoleDelayed(T));
+
+        assertThat(step(new Ticked())).singleElement().isInstanceOf(Lead.class);
+        assertThat(step(new Ticked())).isEmpty();
+    }
+
+    @Test
     void takesNoRoleFromAnImageOfAnEarlierStart() {
         stored.put(NAME, T.topicId());
         incarnation = EARLIER_START;

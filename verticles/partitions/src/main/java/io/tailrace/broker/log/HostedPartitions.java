@@ -415,9 +415,14 @@ final class HostedPartitions {
     private void changeRole(HostedPartition hosted, Runnable change, long nowMs) {
         try {
             change.run();
-        } catch (StorageException offline) {
-            LOG.error("{}: the log is offline", hosted.key().topicPartition(), offline);
-            runner.feed(new RoleEvent.RoleFailed(id(hosted.key())), nowMs);
+        } catch (StorageException failed) {
+            if (hosted.log().isOnline()) {
+                LOG.warn("{}: cannot lead yet: {}", hosted.key().topicPartition(), failed.getMessage());
+                runner.feed(new RoleEvent.RoleDelayed(id(hosted.key())), nowMs);
+            } else {
+                LOG.error("{}: the log is offline", hosted.key().topicPartition(), failed);
+                runner.feed(new RoleEvent.RoleFailed(id(hosted.key())), nowMs);
+            }
         } finally {
             noteFollowed(hosted);
         }
