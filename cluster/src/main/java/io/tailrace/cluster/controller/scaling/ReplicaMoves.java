@@ -71,6 +71,9 @@ public final class ReplicaMoves {
     private boolean nothingToMove = true;
     private boolean idle;
 
+    /** True if the current pass could not spread a partition over the racks yet. Nothing else waits for that. */
+    private boolean isSpreadPending;
+
     /** True if replicas of a topic with leader racks have moved or changed their order, so that its leaders should follow. */
     private boolean isElectionDue;
 
@@ -174,6 +177,7 @@ public final class ReplicaMoves {
         queue = null;
         nothingToMove = true;
         idle = false;
+        isSpreadPending = false;
         blocked = false;
     }
 
@@ -240,7 +244,7 @@ public final class ReplicaMoves {
         TopicMoves plan = new TopicMoves(topic, nodes, racks);
         plan.replace(wanted.min(), wanted.max());
         if (nodes.spreadsRacks()) {
-            plan.spreadRacks();
+            isSpreadPending |= !plan.spreadRacks();
         }
         plan.fill();
         plan.followLeaderRacks();
@@ -273,7 +277,9 @@ public final class ReplicaMoves {
     }
 
     private void endPass(ScalingNodes nodes, Draft draft) {
-        idle = nothingToMove;
+        boolean isDone = nothingToMove;
+        idle = isDone && !isSpreadPending;
+        isSpreadPending = false;
         if (nothingToMove) {
             automatic.clear();
         }
@@ -285,14 +291,14 @@ public final class ReplicaMoves {
             RackSpread.finish(draft);
             settings = draft.image().brokerConfigs();
         }
-        if (idle && !nodes.joining().isEmpty()) {
+        if (isDone && !nodes.joining().isEmpty()) {
             draft.emitEach(nodes.joining().stream()
                     .map(node -> new ConfigChanged(ConfigTarget.broker(node), Map.of(), List.of(ScalingNodes.KEY)))
                     .toList());
             settings = draft.image().brokerConfigs();
             isElectionDue = true;
         }
-        if (idle && isElectionDue) {
+        if (isDone && isElectionDue) {
             isElectionDue = false;
             if (rebalancesLeaders) {
                 leaders.rebalance(draft);

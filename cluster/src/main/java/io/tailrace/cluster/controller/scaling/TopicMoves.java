@@ -140,25 +140,34 @@ final class TopicMoves {
         }
     }
 
-    /** Moves replicas out of a rack that has most of a partition's replicas, as far as other racks have nodes and space. */
-    void spreadRacks() {
+    /**
+     * Moves replicas out of a rack that has most of a partition's replicas, as far as other racks have nodes.
+     *
+     * @return false if a move must wait for disk space, or for the partition to have a leader and no reassignment
+     */
+    boolean spreadRacks() {
+        boolean isComplete = true;
         Racks racks = nodes.racks();
         for (PartitionImage partition : topic.partitions()) {
             List<Integer> target = targets.get(partition.index());
-            while (isSettled(partition) && racks.areReplicasAtRisk(target)) {
+            while (racks.areReplicasAtRisk(target)) {
                 Comparator<Integer> byRack = Comparator.comparingInt(node -> racks.countBeside(node, target));
                 int giver = Collections.max(target, byRack.thenComparing(byLoad()));
-                Optional<Integer> taker = nodes.takers().stream()
+                List<Integer> better = nodes.takers().stream()
                         .filter(node -> !target.contains(node)
-                                && racks.countBeside(node, target) <= racks.countBeside(giver, target) - 2
-                                && nodes.fits(node, nodes.bytes(topic, partition.index())))
+                                && racks.countBeside(node, target) <= racks.countBeside(giver, target) - 2)
+                        .toList();
+                Optional<Integer> taker = better.stream()
+                        .filter(node -> nodes.fits(node, nodes.bytes(topic, partition.index())))
                         .min(byRack.thenComparing(byLoad()));
-                if (taker.isEmpty()) {
+                if (taker.isEmpty() || !isSettled(partition)) {
+                    isComplete &= better.isEmpty();
                     break;
                 }
                 move(partition.index(), target.indexOf(giver), taker.get());
             }
         }
+        return isComplete;
     }
 
     /** Gives each partition a replica in each of the topic's leader racks, as far as it has replicas, and sorts them. */

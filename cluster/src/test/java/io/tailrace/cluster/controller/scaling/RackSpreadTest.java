@@ -15,6 +15,7 @@ import io.tailrace.cluster.metadata.ControllerRequest.FenceBroker;
 import io.tailrace.cluster.metadata.ControllerRequest.Reassignment;
 import io.tailrace.cluster.metadata.PartitionImage;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
@@ -60,6 +61,25 @@ class RackSpreadTest {
             cluster.settle();
             assertSurvivesAnyRack(cluster, layout);
         }
+    }
+
+    @Test
+    void aRackWithoutSpaceGetsItsReplicasLater() {
+        ScaledCluster cluster = cluster("aabc");
+        cluster.partitionBytes = 100;
+        cluster.disks.putAll(Map.of(1, 10_000L, 2, 10_000L, 3, 10_000L, 4, 50L));
+        cluster.join(1, 2, 3);
+        cluster.harness.created("a", 6, 3);
+        cluster.settle();
+        cluster.join(4);
+        cluster.settle();
+        assertThat(atRisk(cluster)).isEqualTo(6);
+        assertThat(ScalingNodes.state(4, cluster.harness.published())).isEmpty();
+
+        cluster.disks.put(4, 10_000L);
+        cluster.settle();
+
+        assertThat(atRisk(cluster)).isZero();
     }
 
     @Test
