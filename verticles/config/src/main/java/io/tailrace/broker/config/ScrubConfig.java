@@ -10,7 +10,7 @@ public record ScrubConfig(boolean isEnabled, ScrubRules rules) {
     static final Key<Boolean> ENABLE = Key.flag(
             "log.scrub.enable",
             true,
-            "Whether the node periodically reads closed segments, to find corrupt records while other replicas can still"
+            "Whether the node periodically reads stored segments, to find corrupt records while other replicas can still"
                     + " repair them.");
     static final Key<Long> INTERVAL = Key.number(
             "log.scrub.interval.ms",
