@@ -22,6 +22,7 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 final class DiskDamage {
 
     private static final int MARKER_TYPE_FROM_END = 9;
+    private static final int MAX_BITS_AT_ONCE = 4;
 
     private record ChangedByte(Path file, long bit, byte value) {
 
@@ -91,10 +92,18 @@ final class DiskDamage {
         }
     }
 
-    void changeAnyBit() {
-        anyFile()
-                .filter(file -> disk().size(file) > 0)
-                .ifPresent(file -> flip(file, random.nextLong(8 * disk().size(file))));
+    /** Changes a bit in each of a few files, as a failing disk does. Returns the partitions that these belong to. */
+    List<TopicPartition> changeAnyBits() {
+        List<Path> directories = new ArrayList<>();
+        for (int left = 1 + random.nextInt(MAX_BITS_AT_ONCE); left > 0; left--) {
+            anyFile().filter(file -> disk().size(file) > 0).ifPresent(file -> {
+                flip(file, random.nextLong(8 * disk().size(file)));
+                directories.add(file.getParent());
+            });
+        }
+        return cluster.partitions().stream()
+                .filter(partition -> directories.contains(Host.LOG_DIRECTORY.resolve(partition.toString())))
+                .toList();
     }
 
     private void flip(Path file, long bit) {

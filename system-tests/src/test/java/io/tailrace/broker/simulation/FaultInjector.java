@@ -7,6 +7,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -113,7 +114,7 @@ final class FaultInjector {
                 yield after(durationMs, () -> host.disk().content().capacityBytes(Long.MAX_VALUE));
             }
             case CORRUPTION -> after(0, cluster.diskDamage::corruptClosedSegment);
-            case CHANGED_BIT -> after(0, cluster.diskDamage::changeAnyBit);
+            case CHANGED_BIT -> changeBits(host);
             case REMOVED_FILE -> whileDown(host, cluster.diskDamage::removeAnyFile, durationMs);
             case REMOVED_SEGMENTS -> whileDown(host, cluster.diskDamage::removeOldestSegments, durationMs);
             case FLAKY_STORE, SLOW_STORE, STORE_OUTAGE, EMPTIED_STORE ->
@@ -134,6 +135,24 @@ final class FaultInjector {
                 yield scaling;
             }
         };
+    }
+
+    /** Most damage does harm only on a leader, so half of the time the damaged replicas get to lead before the scrub comes. */
+    private Future<?> changeBits(Host host) {
+        List<TopicPartition> damaged = cluster.diskDamage.changeAnyBits();
+        if (random.nextBoolean() || !scaling.isComplete()) {
+            return Future.succeededFuture();
+        }
+        damaged.forEach(partition -> cluster.image()
+                .partition(partition.topic(), partition.partition())
+                .filter(it ->
+                        it.addingReplicas().isEmpty() && it.removingReplicas().isEmpty())
+                .ifPresent(it -> operator.reassign(
+                        partition,
+                        it.replicas().stream()
+                                .sorted(Comparator.comparing(id -> id != host.id()))
+                                .toList())));
+        return after(500, operator::electPreferredLeaders);
     }
 
     private Future<?> stepClocks(List<Host> hosts, long durationMs) {

@@ -24,7 +24,7 @@ enum SimFault {
     FULL_DISK,
     /** One bit of a closed segment changes, once in a run. */
     CORRUPTION,
-    /** A bit changes in any file of the log directory. */
+    /** Bits change in any files of the log directory. The damaged replicas may then become leaders. */
     CHANGED_BIT,
     /** A file or a whole log is removed while its node is down. */
     REMOVED_FILE,
