@@ -507,7 +507,7 @@ public final class PartitionLog {
         LogState old = state;
         LoadedLog loaded = old.loaded();
         var known = new LogCheckpoint(
-                old.logStartOffset(),
+                old.orderedStartOffset(), // loading the copy finds a lost start again
                 old.logEndOffset(),
                 old.logEndOffset(),
                 old.sizeBytes(),

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.log.disk.SimDisk;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.apache.kafka.common.TopicPartition;
@@ -74,6 +75,27 @@ class LostStartTest {
         disk = disk.afterCrash(new Random(1));
         log = Logs.open(disk, DATA, CONFIG).partition(PARTITION).orElseThrow();
 
+        assertThat(log.logStartOffset()).isEqualTo(1);
+        assertThat(log.orderedStartOffset()).isZero();
+    }
+
+    @Test
+    void remembersRemovedSegmentsInAnotherLogDirectory() {
+        Path other = Path.of("/other");
+        shard.close();
+        disk.delete(DATA.resolve("t-0").resolve("00000000000000000000.log"));
+        shard = ShardLog.open(
+                LogDirectories.open(disk, List.of(DATA, other)), ShardLogConfig.of(0), any -> true, CONFIG, 0);
+        log = shard.partition(PARTITION).orElseThrow();
+
+        assertThat(shard.moves().want(PARTITION, other)).isTrue();
+        for (CopyTicket piece = shard.moves().next(700); !piece.isEmpty(); piece = shard.moves().next(700)) {
+            piece.copy();
+            shard.moves().copied(piece);
+        }
+        Logs.commit(shard);
+
+        assertThat(log.logDirectory()).isEqualTo(other);
         assertThat(log.logStartOffset()).isEqualTo(1);
         assertThat(log.orderedStartOffset()).isZero();
     }

@@ -17,7 +17,8 @@ import java.util.function.IntPredicate;
  * <p><b>Eligible replicas</b> are the in-sync replicas (ISR) and the eligible leader replicas (ELR, KIP-966). The
  * latter left the ISR when it was, or became, smaller than {@code min.insync.replicas}. Nothing was committed after
  * that, so they have all committed records. The ELR is emptied when the ISR is large enough again. After an unclean
- * shutdown a replica may have lost records and is not eligible.
+ * shutdown a replica may have lost records and is not eligible. It moves to the last known ELR, which tells a leader
+ * with a damaged log where to look for them.
  *
  * <p><b>The leader</b> stays as long as it can. Otherwise the first active member of the ISR leads, in order of
  * preference. Next comes the first active member of the ELR, which becomes the ISR; then any active replica, if unclean
@@ -131,11 +132,13 @@ final class Leadership {
             trusted = reserve;
             reserve = List.of();
         }
+        boolean isUnclean = false;
         if (isr.stream().noneMatch(rules.active()::test)) {
             int successor = first(replicas, trusted, rules.active());
             if (successor == PartitionImage.NO_LEADER && rules.uncleanAllowed()) {
                 successor = first(replicas, replicas, rules.active());
-                trusted = successor == PartitionImage.NO_LEADER ? trusted : List.of();
+                isUnclean = successor != PartitionImage.NO_LEADER;
+                trusted = isUnclean ? List.of() : trusted;
             }
             if (successor != PartitionImage.NO_LEADER) {
                 isr = List.of(successor);
@@ -147,7 +150,7 @@ final class Leadership {
                 ? before.leader()
                 : first(rules.racks().sorted(replicas), isr, rules.active());
         PartitionImage led = placed.withIsr(isr).withLeader(leader);
-        if (minus(isr, before.late()).size() >= placed.effectiveMinIsr(rules.minInSync()) || trusted.isEmpty()) {
+        if (minus(isr, before.late()).size() >= placed.effectiveMinIsr(rules.minInSync()) || isUnclean) {
             return led.withElr(List.of(), List.of()).withLate(intersect(intersect(before.late(), isr), trusted));
         }
         List<Integer> elr = minus(trusted, isr);

@@ -27,6 +27,11 @@ import org.jspecify.annotations.Nullable;
  * <p>A node whose log is too damaged to load hands over in the same way, but only after enough other replicas have
  * responded. If none qualifies, the partition has no leader, and the comparison is repeated at the next election.
  *
+ * <p>A node from whose log segments were removed compares at every election, and never leads while another replica is in
+ * sync. If it is alone, it leads so that a replica whose log is a prefix of its own can catch up, and then take over
+ * with all records. Otherwise it hands over to a replica that has all committed records, even if that log is shorter,
+ * and waits for one that is down. Without such a replica it leads with what it has.
+ *
  * <p>The election ends with {@link Effect.Lead} or {@link Effect.GiveUp}, or when the controller elects another node.
  */
 public final class CrashElection implements Machine<CrashElection.Event, CrashElection.Effect> {
@@ -58,6 +63,8 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
         FOUND,
         /** The log was created since the node started, so an earlier one may be lost. */
         NEW,
+        /** The log is readable, but segments were removed from it. */
+        INCOMPLETE,
         /** The log is too damaged to load. */
         CORRUPT
     }
@@ -68,10 +75,15 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
      * @param isLonger true if it has all records of the elected node, and more
      * @param lastEpoch the epoch of its last synced record
      * @param endOffset its durable end offset, or -1 if it has no readable log
+     * @param canCatchUp true if it reaches beyond the records that the elected node has lost, and has not diverged
      */
-    public record Comparison(Errors error, boolean isLonger, int lastEpoch, long endOffset) {
+    public record Comparison(Errors error, boolean isLonger, int lastEpoch, long endOffset, boolean canCatchUp) {
         static final Comparison NOT_LONGER = new Comparison(Errors.NONE, false, -1, -1);
         static final Comparison SILENT = new Comparison(Errors.REQUEST_TIMED_OUT, false, -1, -1);
+
+        public Comparison(Errors error, boolean isLonger, int lastEpoch, long endOffset) {
+            this(error, isLonger, lastEpoch, endOffset, false);
+        }
     }
 
     /** A request to add {@code successor} to the ISR, with the epochs of {@code replicas}. */
@@ -82,8 +94,12 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
         /** The metadata has changed, and this node is still the elected leader. */
         record ReplicasChanged(ReplicaSet replicas) implements Event {}
 
-        /** A round of comparisons begins. Send it only while {@link CrashElection#needsComparison} is true. */
-        record RoundStarted(OwnLog log) implements Event {}
+        /**
+         * A round of comparisons begins. Send it only while {@link CrashElection#needsComparison} is true.
+         *
+         * @param lastInSync the other replicas that were in sync at the last commit: the ELR and the last known ELR
+         */
+        record RoundStarted(OwnLog log, List<Integer> lastInSync) implements Event {}
 
         /** A node has responded. */
         record Compared(int node, Comparison comparison) implements Event {}
@@ -110,6 +126,9 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
         /** Warn that the decision is made without some replicas, which are fenced or silent. */
         record StopWaiting(Map<Integer, Comparison> comparisons) implements Effect {}
 
+        /** Warn that the partition stays without a leader until one of these nodes returns. */
+        record KeepWaiting(List<Integer> nodes) implements Effect {}
+
         /** Lead the partition. */
         record Lead() implements Effect {}
 
@@ -129,6 +148,11 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
     private final long startMs;
     private ReplicaSet replicas;
     private OwnLog log;
+
+    /** The replicas that should have the committed records which an incomplete log lacks. Empty for other logs. */
+    private List<Integer> complete = List.of();
+
+    private boolean hasWarned;
 
     /** The results of the current round, by node id. */
     private final Map<Integer, Comparison> comparisons = new TreeMap<>();
@@ -153,6 +177,9 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
      */
     public static @Nullable CrashElection startIfNeeded(
             int nodeId, ReplicaSet replicas, OwnLog log, boolean wasInSync, long nowMs) {
+        if (log == OwnLog.INCOMPLETE) {
+            return new CrashElection(nodeId, replicas, log, nowMs);
+        }
         if ((wasInSync && log != OwnLog.CORRUPT) || replicas.inSyncReplicas().size() > 1) {
             return null;
         }
@@ -184,20 +211,27 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
         switch (event) {
             case Event.RoundStarted started -> {
                 log = started.log();
+                complete = log == OwnLog.INCOMPLETE
+                        ? started.lastInSync().stream().filter(replicas.replicas()::contains).toList()
+                        : List.of();
                 compared = replicas;
                 List<Effect> requests = requests(nowMs);
                 comparisons.clear();
                 return requests;
             }
             case Event.RoundEnded ended -> {
+                boolean hasFoundLoss = ended.log() == OwnLog.INCOMPLETE && log != OwnLog.INCOMPLETE;
                 log = ended.log();
-                if (replicas.equals(compared)) {
+                if (replicas.equals(compared) && !hasFoundLoss) {
                     return log == OwnLog.CORRUPT ? replaceCorrupt(nowMs) : decide(nowMs);
                 }
             }
             case Event.Compared it -> comparisons.put(it.node(), it.comparison());
             case Event.Unanswered it -> {
-                boolean isDown = it.isUnserved() && !hasLostLog() && nowMs - startMs >= MAX_UNSERVED_MS;
+                boolean isDown = it.isUnserved()
+                        && !hasLostLog()
+                        && !complete.contains(it.node())
+                        && nowMs - startMs >= MAX_UNSERVED_MS;
                 comparisons.put(it.node(), isDown ? Comparison.NOT_LONGER : Comparison.SILENT);
             }
             case Event.ReplicasChanged changed -> {
@@ -254,8 +288,38 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
                 .filter(it -> it.getValue().isLonger() && isActive(it.getKey()))
                 .max(BY_LENGTH)
                 .orElse(null);
+        if (longest == null && needsCompleteReplica()) {
+            longest = comparisons.entrySet().stream()
+                    .filter(it -> isAvailable(it.getKey()) && it.getValue().lastEpoch() >= 0)
+                    .max(BY_LENGTH)
+                    .orElse(null);
+            if (longest == null && !complete.stream().allMatch(this::isAvailable)) {
+                return keepWaiting();
+            }
+        }
         effects.add(longest == null ? new Effect.Lead() : handOver(longest, false));
         return effects;
+    }
+
+    /** Returns true if every follower would have to empty its log, although one should have all committed records. */
+    private boolean needsCompleteReplica() {
+        return !complete.isEmpty() && comparisons.values().stream().noneMatch(Comparison::canCatchUp);
+    }
+
+    /** Returns true if the node should have all committed records, is active, and has responded in this round. */
+    private boolean isAvailable(int node) {
+        return complete.contains(node)
+                && isActive(node)
+                && comparisons.getOrDefault(node, Comparison.SILENT).error() == Errors.NONE;
+    }
+
+    private List<Effect> keepWaiting() {
+        if (hasWarned) {
+            return List.of();
+        }
+        hasWarned = true;
+        return List.of(new Effect.KeepWaiting(
+                complete.stream().filter(node -> !isAvailable(node)).toList()));
     }
 
     /**

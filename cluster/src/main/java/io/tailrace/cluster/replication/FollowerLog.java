@@ -9,6 +9,11 @@ public interface FollowerLog {
     /** Returns the first offset that may be read. */
     long logStartOffset();
 
+    /** Returns the start that deletions have set. It lies below {@link #logStartOffset} if the first records are lost. */
+    default long orderedStartOffset() {
+        return logStartOffset();
+    }
+
     /** Returns the exclusive end offset of the written records. */
     long logEndOffset();
 

@@ -69,6 +69,9 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
 
     private long leaderLogStart = -1;
 
+    /** The epoch of the last leader that has accepted a fetch position. */
+    private int servedEpoch = -1;
+
     /**
      * @param highWatermark shared with this partition's {@link LeaderReplica}
      */
@@ -90,6 +93,11 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
     /** Returns the log start offset in the last response of a leader, or -1. */
     public long leaderLogStart() {
         return leaderLogStart;
+    }
+
+    /** Returns true if the current leader has accepted a fetch position, which shows that it has begun to lead. */
+    public boolean isServed() {
+        return isFollowing() && servedEpoch == leaderEpoch;
     }
 
     public boolean isFollowing() {
@@ -302,6 +310,7 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         }
         leaderHighWatermark = answer.highWatermark();
         leaderLogStart = answer.logStartOffset();
+        servedEpoch = leaderEpoch;
         if (answer.recordsBaseOffset() < 0) {
             return follow();
         }
@@ -330,7 +339,7 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
                 : ours.epoch() == leaders.epoch() ? Math.min(ours.endOffset(), leaders.endOffset()) : ours.endOffset();
         List<FollowerEffect> effects = new ArrayList<>();
         if (offset < log.logStartOffset()) {
-            restartAt(Math.max(0, offset), effects);
+            restartAt(Math.clamp(offset, 0, log.orderedStartOffset()), effects); // also copies a lost start again
         } else {
             boolean below = highWatermark.truncateTo(offset);
             effects.add(new FollowerEffect.Truncate(offset, below));

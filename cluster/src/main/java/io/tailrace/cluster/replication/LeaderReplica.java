@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.apache.kafka.common.protocol.Errors;
@@ -148,6 +149,11 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
 
     public boolean hasFollowers() {
         return !followers.isEmpty();
+    }
+
+    /** Returns the replica set, or empty if this node does not lead or the controller may be changing the ISR. */
+    public Optional<ReplicaSet> settledReplicas() {
+        return leading && !inSync.isPending() ? Optional.of(replicas) : Optional.empty();
     }
 
     List<Integer> replicas() {

@@ -26,6 +26,7 @@ final class CrashElectionTest {
 
     private CrashElection election;
     private OwnLog log;
+    private List<Integer> lastInSync = List.of();
 
     @Test
     void comparesOnlyIfTheLogMayHaveLostRecords() {
@@ -42,6 +43,52 @@ final class CrashElectionTest {
                 .isNull();
         assertThat(CrashElection.startIfNeeded(1, single, OwnLog.CORRUPT, false, 0))
                 .isNull();
+    }
+
+    @Test
+    void anIncompleteLogLeavesAnIsrThatHasAnotherReplica() {
+        ReplicaSet withPeer = new ReplicaSet(4, 7, List.of(1, 2), List.of(1, 2), 2, Map.of(1, 1L, 2, 2L));
+
+        assertThat(CrashElection.startIfNeeded(1, withPeer, OwnLog.INCOMPLETE, true, 0))
+                .matches(CrashElection::mustLeaveIsr);
+    }
+
+    @Test
+    void anIncompleteLogHandsOverToAShorterLogWithAllCommittedRecords() {
+        lastInSync = List.of(2);
+        elect(OwnLog.INCOMPLETE, replicas(4, 2, 1, 2, 3));
+
+        assertThat(round(0, notLonger(2, 3, 5), notLonger(3, 3, 6))).containsExactly(new Effect.HandOver(2, 5, false));
+    }
+
+    @Test
+    void anIncompleteLogLeadsSoThatAnotherReplicaCanCatchUp() {
+        lastInSync = List.of(2);
+        elect(OwnLog.INCOMPLETE, replicas(4, 2, 1, 2, 3));
+        Event prefix = new Event.Compared(3, new Comparison(Errors.NONE, false, 3, 9, true));
+
+        assertThat(round(0, notLonger(2, 3, 5), prefix)).containsExactly(LEAD);
+    }
+
+    @Test
+    void anIncompleteLogWaitsForAReplicaWithAllCommittedRecords() {
+        lastInSync = List.of(2);
+        elect(OwnLog.INCOMPLETE, replicas(4, 2, 1, 3));
+        long lateMs = 10 * CrashElection.MAX_WAIT_MS;
+
+        assertThat(round(lateMs, notLonger(3, 3, 2))).containsExactly(new Effect.KeepWaiting(List.of(2)));
+        election.step(new Event.ReplicasChanged(replicas(4, 2, 1, 2, 3)), lateMs);
+        assertThat(round(lateMs, down(2), notLonger(3, 3, 2))).isEmpty();
+        assertThat(round(lateMs, notLonger(2, 3, 5), notLonger(3, 3, 2)))
+                .containsExactly(new Effect.HandOver(2, 5, false));
+    }
+
+    @Test
+    void anIncompleteLogLeadsIfItIsTheLastCopy() {
+        lastInSync = List.of(2);
+        elect(OwnLog.INCOMPLETE, replicas(4, 2, 1, 2, 3));
+
+        assertThat(round(0, notLonger(2, -1, 0), notLonger(3, 3, 2))).containsExactly(LEAD);
     }
 
     @Test
@@ -221,7 +268,7 @@ final class CrashElectionTest {
     /** Starts a round, and returns the nodes that are asked. */
     private List<Integer> asked(long nowMs) {
         assertThat(election.needsComparison()).isTrue();
-        return election.step(new Event.RoundStarted(log), nowMs).stream()
+        return election.step(new Event.RoundStarted(log, lastInSync), nowMs).stream()
                 .map(effect -> ((Effect.Ask) effect).node())
                 .toList();
     }

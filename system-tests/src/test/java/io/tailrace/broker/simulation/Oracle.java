@@ -24,6 +24,9 @@ import org.apache.kafka.common.TopicPartition;
  */
 final class Oracle {
 
+    /** Long enough for a report to reach the controller, even if faults delay it. */
+    private static final long MAX_REPORT_MS = 30_000;
+
     /** The log of a partition on one host. The offsets outlive the process. */
     private static final class Replica {
         SimProcess process;
@@ -53,6 +56,9 @@ final class Oracle {
 
         /** The epochs of the committed records, by their first offset. */
         final NavigableMap<Long, Integer> committedEpochs = new TreeMap<>();
+
+        /** For each host whose directory was removed, when it was first seen in the ELR after that. */
+        final Map<Integer, Long> removedFrom = new HashMap<>();
 
         long committedEnd;
 
@@ -108,6 +114,24 @@ final class Oracle {
 
     void onDamage(Host host) {
         damagedHosts.add(host.id());
+    }
+
+    void onRemovedDirectory(Host host, String name) {
+        partitions.forEach((key, partition) -> {
+            if (key.toString().equals(name)) {
+                partition.removedFrom.put(host.id(), Long.MAX_VALUE);
+            }
+        });
+    }
+
+    /**
+     * Returns true if the node has had no time to report that its directory was removed. The controller cannot know that
+     * earlier, and keeps it in the ELR.
+     */
+    private boolean mayNotHaveReported(Partition partition, int id) {
+        long nowMs = cluster.scheduler.nowMs();
+        Long seenMs = partition.removedFrom.computeIfPresent(id, (node, firstMs) -> Math.min(firstMs, nowMs));
+        return seenMs != null && nowMs - seenMs < MAX_REPORT_MS;
     }
 
     void onFailedRecovery(LogFailure failure) {
@@ -223,6 +247,9 @@ final class Oracle {
             }
             // The controller learns of a crash only when the node registers again.
             if (replica != null && host.isServing() && replica.process.isAlive() && replica.refresh()) {
+                if (image.elr().contains(id) && mayNotHaveReported(partition, id)) {
+                    continue;
+                }
                 require(
                         replica.durableEndOffset >= partition.committedEnd
                                 && partition.matches(replica.log, partition.committedEnd),

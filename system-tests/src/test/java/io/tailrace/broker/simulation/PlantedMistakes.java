@@ -282,6 +282,11 @@ public final class PlantedMistakes {
         return planted != Mistake.GAP_TAKEN_FOR_DELETION && hasOne;
     }
 
+    @Alters("HostedPartition.lacksRecords")
+    public static boolean lacksRecords(boolean lacksSome) {
+        return planted != Mistake.GAP_TAKEN_FOR_DELETION && lacksSome;
+    }
+
     @Replaces(value = Map.class, in = "Endings.serve")
     public static Object getOrDefault(Map<Object, Set<String>> inProgress, Object term, Object none) {
         if (planted != Mistake.MARKERS_LEFT_TO_AN_OLD_EPOCH) {

@@ -13,6 +13,7 @@ import io.tailrace.cluster.bus.LogReplay;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.log.TopicSettings;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import java.io.IOException;
@@ -22,6 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -44,6 +46,9 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 class DamagedReplicaTest {
 
     private static final List<String> VALUES = List.of("a", "b", "c");
+
+    /** Each segment holds one record. */
+    private static final Map<String, String> SMALL_SEGMENTS = Map.of(TopicSettings.INTERNAL_SEGMENT_BYTES, "100");
 
     @TempDir
     private Path directory;
@@ -279,10 +284,86 @@ class DamagedReplicaTest {
         until(() -> nodes.get(partition().leader()).consumed(key).equals(VALUES));
     }
 
-    private void fill(int minInSync) {
+    @Test
+    void anElectedLogWithoutItsStartHandsOverToAShorterLog() throws Exception {
+        loseCommittedRecordsOfNode1(2, 1);
+        long unused = controller.register(2, new Uuid(2, 2)); // after its crash, node 2 is not eligible
+
         start(1, "1");
         start(2, "2");
-        key = PartitionKey.of(controller.createTopic("t", List.of(1, 2), minInSync), 0);
+
+        assertNode1IsCopiedAgain();
+    }
+
+    @Test
+    void aLongerLogWithoutItsStartDoesNotTakeOver() throws Exception {
+        loseCommittedRecordsOfNode1(1, 2);
+        long unused = controller.register(1, new Uuid(1, 2));
+
+        start(2, "2");
+        start(1, "1");
+
+        assertNode1IsCopiedAgain();
+    }
+
+    @Test
+    void aLogWithoutItsStartLeadsWhenTheCompleteReplicaIsGivenUp() throws Exception {
+        loseCommittedRecordsOfNode1(2, 1);
+        long unused = controller.register(2, new Uuid(2, 2));
+        start(1, "1");
+        until(() -> partition().leader() == 1);
+        assertThat(nodes.get(1).fetched(key, 4)).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+
+        controller.reassign("t", List.of(1));
+
+        until(() -> nodes.get(1).append(key, "g", 30_000).error() == Errors.NONE);
+        assertThat(end(1)).isEqualTo(7);
+    }
+
+    @Test
+    void aFollowerWithoutItsStartIsCopiedAgainBeforeItJoinsTheIsr() throws Exception {
+        fill(1, SMALL_SEGMENTS);
+        Path first = segment(2);
+        crash(2);
+        Files.delete(first);
+
+        start(2, "2");
+
+        until(() -> partition().isr().size() == 2);
+        assertThat(first).exists();
+    }
+
+    /** Node 1 appends three records that node 2 does not get. Both crash, and node 1 keeps only the last two. */
+    private void loseCommittedRecordsOfNode1(int fencedFirst, int fencedLast) throws IOException {
+        fill(2, SMALL_SEGMENTS);
+        Path first = segment(1);
+        nodes.remove(2).close();
+        List.of("d", "e", "f").forEach(value -> nodes.get(1).append(key, value, 50));
+        until(() -> end(1) == 6);
+        nodes.remove(1).close();
+        controller.fence(fencedFirst, true);
+        controller.fence(fencedLast, true);
+        for (int offset = 0; offset < 4; offset++) {
+            Files.delete(first.resolveSibling("%020d.log".formatted(offset)));
+        }
+    }
+
+    private void assertNode1IsCopiedAgain() {
+        until(() -> partition().leader() == 2 && partition().isr().size() == 2 && end(1) == 3);
+        until(() -> nodes.get(2).consumed(key).equals(VALUES));
+        assertThat(segment(1)).exists();
+    }
+
+    private void fill(int minInSync) {
+        fill(minInSync, Map.of());
+    }
+
+    private void fill(int minInSync, Map<String, String> settings) {
+        Map<String, String> configs = new HashMap<>(settings);
+        configs.put("min.insync.replicas", Integer.toString(minInSync));
+        start(1, "1");
+        start(2, "2");
+        key = PartitionKey.of(controller.createTopic("t", List.of(1, 2), configs), 0);
         for (int i = 0; i < VALUES.size(); i++) {
             int sequence = i;
             until(() -> nodes.get(1)

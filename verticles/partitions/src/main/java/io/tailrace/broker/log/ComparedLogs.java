@@ -48,7 +48,7 @@ final class ComparedLogs {
             } else if (partition == null) {
                 results.add(CompareLogs.Result.NOT_LONGER);
             } else {
-                CompareLogs.Result result = compare(partition.log(), part);
+                CompareLogs.Result result = compare(partition, part);
                 boolean isHeld = partitions.isHeld(partition);
                 results.add(isHeld && isLastCopy(partition, part) ? UNREADABLE : result);
             }
@@ -69,17 +69,28 @@ final class ComparedLogs {
     /**
      * Checks whether this log has all records of the new leader's log, and more. It suffices to compare the epoch at
      * the leader's last offset: only one leader writes in each epoch, so two logs with the same epoch at an offset are
-     * equal up to there.
+     * equal up to there. A log that starts later continues the leader's if its first records were deleted. If they were
+     * lost, it wins only over an empty log, because the leader would have to drop its records to follow.
      */
-    private static CompareLogs.Result compare(PartitionLog log, CompareLogs.Part leader) {
+    static CompareLogs.Result compare(HostedPartition partition, CompareLogs.Part leader) {
+        PartitionLog log = partition.log();
         try {
+            log.latestEpoch(); // the first load finds removed segments
             long end = log.durableEndOffset();
-            boolean continues = leader.endOffset() <= log.logStartOffset()
-                    || (leader.lastEpoch() >= 0 && log.epochAt(leader.lastOffset()) == leader.lastEpoch());
+            boolean hasRecords = leader.lastOffset() < leader.endOffset();
+            boolean continues = partition.lacksRecords() && hasRecords
+                    ? hasRecord(partition, leader.lastOffset(), leader.lastEpoch())
+                    : leader.endOffset() <= log.logStartOffset()
+                            || (leader.lastEpoch() >= 0 && log.epochAt(leader.lastOffset()) == leader.lastEpoch());
             return new CompareLogs.Result(
                     Errors.NONE, continues && end > leader.endOffset(), log.epochAt(end - 1), end);
         } catch (StorageException offline) {
             return CompareLogs.Result.NOT_LONGER;
         }
+    }
+
+    /** Returns true if an offset lies above all lost records, and belongs to this epoch. */
+    static boolean hasRecord(HostedPartition partition, long offset, int epoch) {
+        return offset >= partition.intactFrom() && epoch >= 0 && partition.log().epochAt(offset) == epoch;
     }
 }

@@ -82,6 +82,8 @@ final class FailureReports {
             if (hosted.isCorrupt()) {
                 corruptNow.add(hosted.key().topicPartition());
                 add(failed, hosted.key(), true, true, partitions);
+            } else if (hosted.isEligibleWithoutLog()) {
+                add(failed, hosted.key(), true, false, partitions);
             } else if (!hosted.log().hasRoomForCopies(nowMs) && partitions.isInSyncWithOthers(hosted.key())) {
                 // Report a replica whose disk is too full to replicate, so that it leaves the ISR and producers do not
                 // wait for it. The only in-sync replica of a partition is not reported.

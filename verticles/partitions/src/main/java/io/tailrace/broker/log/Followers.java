@@ -270,7 +270,16 @@ final class Followers {
     private static boolean hasUnreportedSync(HostedPartition partition, long nowMs) {
         return partition.log().isOnline()
                 && partition.follower().hasUnreportedSync(nowMs)
-                && partition.log().hasRoomForCopies(nowMs);
+                && mayCopy(partition, nowMs);
+    }
+
+    /**
+     * Returns false if the disk is too full, or if the log waits for its replacement. Such a log fetches only until the
+     * leader has responded, to learn that it leads and where its log starts.
+     */
+    private static boolean mayCopy(HostedPartition partition, long nowMs) {
+        return partition.log().hasRoomForCopies(nowMs)
+                && !(partition.mustStayOutOfSync() && partition.follower().isServed());
     }
 
     private static boolean isBusy(HostedPartition partition) {
@@ -284,9 +293,9 @@ final class Followers {
         long retryAtMs = latestMs;
         int place = 0;
         for (HostedPartition partition : unsent) {
-            if (!partition.log().hasRoomForCopies(nowMs)) {
-                // The disk is too full to replicate this partition. Leave it out of the fetch: a follower that fetches
-                // counts as caught up, and the leader would then wait for it.
+            if (!mayCopy(partition, nowMs)) {
+                // Leave the partition out of the fetch: a follower that fetches counts as caught up, and the leader
+                // would then wait for it.
                 retryAtMs = Math.min(retryAtMs, nowMs + Housekeeping.CLEAN_UP_MS);
                 continue;
             }
@@ -308,9 +317,13 @@ final class Followers {
 
     private static @Nullable FetchPosition position(HostedPartition partition, long nowMs) {
         try {
-            return partition.log().isOnline()
+            FetchPosition it = partition.log().isOnline()
                     ? partition.follower().position(nowMs).orElse(null)
                     : null;
+            // A leader admits a follower to the ISR by its synced offset.
+            return it != null && partition.mustStayOutOfSync()
+                    ? new FetchPosition(it.leaderEpoch(), it.fetchOffset(), it.lastFetchedEpoch(), it.logStartOffset(), 0)
+                    : it;
         } catch (StorageException offline) {
             return null;
         }

@@ -76,6 +76,12 @@ final class HostedPartition {
 
     private boolean corrupt;
 
+    /** The end of the last hole that was found in the log, or 0. */
+    private long holeEnd;
+
+    /** True if this replica was already known to lack records when it began to lead. */
+    private boolean leadsDespiteLoss;
+
     /** Null until the log is corrupt. */
     private @Nullable CorruptLogHold hold;
 
@@ -123,7 +129,8 @@ final class HostedPartition {
         this.hasStreams = StreamTopics.isEnabled(topic.configs());
         this.nodeId = nodeId;
         this.recopying = recopying;
-        this.highWatermark = new HighWatermark(log.logStartOffset());
+        // Only committed records are deleted, but removed segments may have held others. The first call recovers the log.
+        this.highWatermark = new HighWatermark(Math.min(log.logStartOffset(), log.orderedStartOffset()));
         this.leader = new LeaderReplica<>(nodeId, highWatermark, replicaLagMaxMs);
         this.follower = new FollowerReplica(new ReplicaLog(log), highWatermark);
     }
@@ -155,7 +162,60 @@ final class HostedPartition {
 
     /** Returns true if a read or the loading of the log has found corruption. */
     boolean isCorrupt() {
-        return corrupt || log.isCorrupt() || hasLostStart();
+        // A tiered log is replaced only for a better one, and a leader's start shows whether there is one.
+        return corrupt || log.isCorrupt() || (lacksRecords() && (remote == null || follower.leaderLogStart() >= 0));
+    }
+
+    /** Marks the log as corrupt, because segments are missing that end at this offset. */
+    void foundHole(long endOffset) {
+        holeEnd = Math.max(holeEnd, endOffset);
+        corrupt = true;
+    }
+
+    /**
+     * Returns true if segments were removed from this log, and only another replica can have their records. Such a
+     * replica does not join the ISR ({@link #mustStayOutOfSync}), and leads only if a {@link
+     * io.tailrace.cluster.replication.CrashElection} finds no better one ({@link #mustYield}).
+     */
+    boolean lacksRecords() {
+        if (holeEnd == 0 && !log.hasLostStart()) {
+            return false;
+        }
+        RemoteLog known = remote;
+        return image().replicas().size() > 1
+                && (holeEnd > 0
+                        || known == null
+                        || (!mirrored
+                                && log.logStartOffset() > known.endOffset()
+                                && follower.leaderLogStart() <= known.endOffset()));
+    }
+
+    /** Returns the offset from which the log is not known to lack records. */
+    long intactFrom() {
+        return Math.max(holeEnd, log.logStartOffset());
+    }
+
+    /** Returns true if this follower must be copied again before it joins the ISR. */
+    boolean mustStayOutOfSync() {
+        return lacksRecords() && !image().isr().contains(nodeId);
+    }
+
+    /** Returns true if this leader lacks records, and has an in-sync follower or has not looked for a successor yet. */
+    boolean mustYield() {
+        return lacksRecords()
+                && (!leadsDespiteLoss
+                        || image().replicas().stream().anyMatch(node -> node != nodeId && leader.isInSync(node)));
+    }
+
+    /** Call this just before this replica begins to lead. */
+    void markLeading() {
+        wasInSync = true;
+        leadsDespiteLoss = lacksRecords();
+    }
+
+    /** Returns true if this follower's directory was removed, and the controller still counts on its records. */
+    boolean isEligibleWithoutLog() {
+        return hasNewLog && !wasInSync && follower.isFollowing() && image().elr().contains(nodeId);
     }
 
     /**
@@ -179,6 +239,9 @@ final class HostedPartition {
      * instead, because another replica may have the records that this log has lost. That replica will take over.
      */
     boolean delaysRestartOf(int followerId) {
+        if (mustYield()) {
+            return true;
+        }
         boolean isUploaded = remote != null && log.logStartOffset() <= remote.endOffset();
         if (!log.hasLostStart() || isUploaded) {
             return false;

@@ -348,7 +348,8 @@ final class HostedPartitions {
                 && hosted.key()
                         .in(roles.image())
                         .filter(partition -> hosted.hold().isHeld(roles.image(), partition, SteadyClock.nowMs()))
-                        .isPresent();
+                        .isPresent()
+                && !hosted.follower().isServed(); // a leader that serves fetches has finished comparing
     }
 
     /** Returns true if the ISR has this node and another one, which could continue alone. */
@@ -376,6 +377,27 @@ final class HostedPartitions {
         runner.feed(new RoleEvent.Ticked(), nowMs);
         for (HostedPartition hosted : followed) {
             leaders.step(hosted, new LeaderEvent.Ticked<>(hosted.log().logEndOffset()), nowMs);
+        }
+        for (HostedPartition hosted : followed.stream().filter(HostedPartition::mustYield).toList()) {
+            changeRole(hosted, () -> yieldIfIncomplete(hosted, nowMs), nowMs);
+        }
+    }
+
+    /**
+     * Makes a leader that lacks records look for a successor. It may lead again in the same epoch, so it must not forget
+     * an ISR change that the image does not show yet.
+     */
+    private void yieldIfIncomplete(HostedPartition hosted, long nowMs) {
+        ReplicaSet replicas = hosted.mustYield() ? hosted.leader().settledReplicas().orElse(null) : null;
+        if (replicas != null && replicas.partitionEpoch() == hosted.image().partitionEpoch()) {
+            resign(hosted, Errors.NOT_LEADER_OR_FOLLOWER, nowMs);
+            leadOrCompare(hosted, replicas, nowMs);
+        }
+    }
+
+    private void leadOrCompare(HostedPartition hosted, ReplicaSet replicas, long nowMs) {
+        if (!comparisons.delays(hosted, replicas)) {
+            lead(hosted, replicas, nowMs);
         }
     }
 
@@ -444,13 +466,15 @@ final class HostedPartitions {
             }
             case RoleEffect.Lead it -> {
                 unfollow(hosted, nowMs);
-                if (!comparisons.delays(hosted, it.replicas())) {
-                    lead(hosted, it.replicas(), nowMs);
+                if (hosted.lacksRecords() && hosted.leader().isLeading()) {
+                    resign(hosted, Errors.NOT_LEADER_OR_FOLLOWER, nowMs);
                 }
+                leadOrCompare(hosted, it.replicas(), nowMs);
             }
             case RoleEffect.LeadOn it -> {
                 if (!comparisons.update(hosted, it.replicas())) {
                     leaders.step(hosted, new LeaderEvent.ReplicasChanged<>(it.replicas()), nowMs);
+                    yieldIfIncomplete(hosted, nowMs);
                 }
             }
             case RoleEffect.Follow it -> {
@@ -509,8 +533,14 @@ final class HostedPartitions {
     }
 
     private void lead(HostedPartition hosted, ReplicaSet replicas, long nowMs) {
-        hosted.markInSync();
+        hosted.markLeading();
         PartitionLog log = hosted.log();
+        if (hosted.lacksRecords() || (log.hasLostStart() && hosted.remote() == null)) {
+            LOG.warn(
+                    "{}: leading without some records below offset {}. They are lost unless a follower has them",
+                    log.topicPartition(),
+                    hosted.intactFrom());
+        }
         TieredLogs.continueRemoteLog(hosted);
         if (!hosted.isMirrored()) {
             log.startEpoch(replicas.leaderEpoch());

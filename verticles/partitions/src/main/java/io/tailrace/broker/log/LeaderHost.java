@@ -175,6 +175,12 @@ final class LeaderHost {
         AppendOrigin origin = origin(request);
         AppendResult result;
         try {
+            partition.log().latestEpoch(); // the first load finds removed segments
+            if (partition.mustYield()) {
+                // The producers' state may lack the removed batches, so a retry would not be recognized.
+                refuse(ticket, Append.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER), nowMs);
+                return;
+            }
             Append.Result overtaking = origin == AppendOrigin.CLIENT ? order.check(partition, part, nowMs) : null;
             if (overtaking != null) {
                 refuse(ticket, overtaking, nowMs);

@@ -10,6 +10,7 @@ import io.tailrace.cluster.metadata.ControllerRequest.FailedReplica;
 import io.tailrace.cluster.metadata.ControllerRequest.IsrChange;
 import io.tailrace.cluster.metadata.ControllerRequest.IsrMember;
 import io.tailrace.cluster.metadata.ControllerRequest.ReportFailedReplicas;
+import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.replication.CrashElection;
 import io.tailrace.cluster.replication.CrashElection.Comparison;
 import io.tailrace.cluster.replication.CrashElection.Effect;
@@ -33,6 +34,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -143,6 +145,9 @@ final class LogComparisons {
         if (partition.log().isCorrupt()) {
             return OwnLog.CORRUPT;
         }
+        if (partition.lacksRecords()) {
+            return OwnLog.INCOMPLETE;
+        }
         return partition.hasNewLog() ? OwnLog.NEW : OwnLog.FOUND;
     }
 
@@ -181,7 +186,11 @@ final class LogComparisons {
             if (isCurrent(election) && election.machine.needsComparison()) {
                 compared.add(election);
                 CompareLogs.Part part = describe(election); // may find the log corrupt, so it comes first
-                for (Effect effect : election.step(new Event.RoundStarted(ownLog(election.partition)))) {
+                PartitionImage image = election.partition.image();
+                List<Integer> lastInSync = Stream.concat(image.elr().stream(), image.lastKnownElr().stream())
+                        .filter(node -> node != nodeId)
+                        .toList();
+                for (Effect effect : election.step(new Event.RoundStarted(ownLog(election.partition), lastInSync))) {
                     if (part != null && effect instanceof Effect.Ask(int node)) {
                         byNode.computeIfAbsent(node, first -> new LinkedHashMap<>())
                                 .put(election, part);
@@ -210,6 +219,7 @@ final class LogComparisons {
     private static CompareLogs.@Nullable Part describe(Election election) {
         PartitionLog log = election.partition.log();
         try {
+            log.latestEpoch(); // the first load may move the start
             long last = Math.max(log.logStartOffset(), log.logEndOffset() - 1);
             return new CompareLogs.Part(
                     election.partition.key(),
@@ -242,17 +252,27 @@ final class LogComparisons {
                     for (Election election : parts.keySet()) {
                         election.step(
                                 reply.succeeded()
-                                        ? compared(
-                                                node, reply.result().results().get(index++))
+                                        ? new Event.Compared(node, comparison(election.partition, reply.result().results().get(index++)))
                                         : new Event.Unanswered(node, isUnserved(reply.cause())));
                     }
                     return Future.succeededFuture();
                 });
     }
 
-    private static Event compared(int node, CompareLogs.Result result) {
-        return new Event.Compared(
-                node, new Comparison(result.error(), result.isLonger(), result.lastEpoch(), result.endOffset()));
+    private Comparison comparison(HostedPartition partition, CompareLogs.Result other) {
+        boolean canCatchUp = false;
+        if (elections.containsKey(partition) && partition.lacksRecords() && other.lastEpoch() >= 0) {
+            try {
+                canCatchUp = other.endOffset() <= partition.log().logEndOffset()
+                        && ComparedLogs.hasRecord(partition, other.endOffset() - 1, other.lastEpoch());
+            } catch (StorageException offline) {
+                return new Comparison(Errors.KAFKA_STORAGE_ERROR, false, -1, -1);
+            }
+            if (partition.intactFrom() == partition.log().logEndOffset() && other.endOffset() >= partition.intactFrom()) {
+                return new Comparison(other.error(), true, other.lastEpoch(), other.endOffset()); // no record is left here
+            }
+        }
+        return new Comparison(other.error(), other.isLonger(), other.lastEpoch(), other.endOffset(), canCatchUp);
     }
 
     private static boolean isUnserved(Throwable cause) {
@@ -268,6 +288,12 @@ final class LogComparisons {
                         "{}: no longer waiting for replicas that are fenced or do not respond: {}",
                         log.topicPartition(),
                         it.comparisons());
+            case Effect.KeepWaiting it ->
+                LOG.error(
+                        "{}: segments were removed from the log here. The partition waits for nodes {}, which should have"
+                                + " its records. If they will not return, reassign it to this node alone",
+                        log.topicPartition(),
+                        it.nodes());
             case Effect.Lead it -> lead(election);
             case Effect.HandOver it
             when log.isCorrupt() ->
@@ -279,6 +305,13 @@ final class LogComparisons {
                         it.mayLoseRecords()
                                 ? "If this node has acknowledged later records just before it stopped, they are lost"
                                 : "It has all committed records");
+            case Effect.HandOver it
+            when election.partition.lacksRecords() ->
+                LOG.warn(
+                        "{}: segments were removed from the log here. Node {}, whose log ends at {}, takes over as the leader",
+                        log.topicPartition(),
+                        it.successor(),
+                        it.endOffset());
             case Effect.HandOver it ->
                 LOG.warn(
                         "{}: the log ends at {} here, and at {} on node {}, which takes over as the leader",

@@ -98,7 +98,9 @@ final class LogHoles {
                     "{}: a segment that ends at offset {} is missing; the log needs another replica's copy",
                     partition.log().topicPartition(),
                     holeEnd);
-            partition.foundCorrupt();
+        }
+        if (holeEnd >= 0) {
+            partition.foundHole(holeEnd);
         }
         return holeEnd >= 0;
     }
@@ -112,7 +114,7 @@ final class LogHoles {
         if (remote == null) {
             return isReplicatedLocally(partition)
                     && reportHole(partition, offset)
-                    && (!isFollower || partition.hasEligiblePeer());
+                    && (!isFollower || partition.hasEligiblePeer() || partition.mustYield());
         }
         return (!isFollower || offset < remote.endOffset() || hasInSyncPeer(partition))
                 && MissingSegments.holeEnd(partition.log(), offset) >= 0;
@@ -160,7 +162,7 @@ final class LogHoles {
                     "{}: the local log lacks records below offset {} that are not uploaded; it needs another replica's copy",
                     partition.log().topicPartition(),
                     endOffset);
-            partition.foundCorrupt();
+            partition.foundHole(endOffset);
         }
     }
 }

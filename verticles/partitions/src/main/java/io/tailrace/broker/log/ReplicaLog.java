@@ -14,6 +14,11 @@ record ReplicaLog(PartitionLog log) implements FollowerLog {
     }
 
     @Override
+    public long orderedStartOffset() {
+        return log.orderedStartOffset();
+    }
+
+    @Override
     public long logEndOffset() {
         return log.logEndOffset();
     }

@@ -10,6 +10,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.cluster.replication.FollowerEvent;
 import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.AppendOrigin;
 import io.tailrace.log.AppendResult;
@@ -87,6 +88,39 @@ class RemovedSegmentsTest {
         assertThat(partition.isCorrupt()).isFalse();
     }
 
+    @Test
+    void aLostStartDoesNotCountAsCommitted() throws IOException {
+        start(List.of(1, 2), 0);
+
+        assertThat(partition.leader().highWatermark()).isZero();
+    }
+
+    @Test
+    void aLeaderThatFindsAHoleLooksForASuccessorBeforeAFollowerSkipsIt() throws IOException {
+        start(List.of(1, 2), 2);
+        controller.fence(2, true);
+        partition.topic(controller.image().topic("t").orElseThrow());
+        partition.markLeading();
+
+        assertThat(read(2, FOLLOWER, ReadVerdict.Served.FROM_THE_LOG).error()).isEqualTo(Errors.KAFKA_STORAGE_ERROR);
+        partition.markLeading();
+        assertThat(read(2, FOLLOWER, ReadVerdict.Served.FROM_THE_LOG).error()).isEqualTo(Errors.NONE);
+    }
+
+    @Test
+    void anEligibleFollowerWithANewLogHasLostItsDirectory() throws IOException {
+        minInSync = 2;
+        start(List.of(1, 2), 2);
+        controller.fence(1, true);
+        partition.topic(controller.image().topic("t").orElseThrow());
+        partition.follower().step(new FollowerEvent.Followed(2, partition.image().leaderEpoch()), 0);
+        assertThat(partition.isEligibleWithoutLog()).isFalse();
+
+        partition.markNewLog();
+
+        assertThat(partition.isEligibleWithoutLog()).isTrue();
+    }
+
     /** A follower deletes its records below the start that a response names. */
     @Test
     void aLeaderThatIsAloneInSyncDoesNotPassOnALostStart() throws IOException {
@@ -119,6 +153,8 @@ class RemovedSegmentsTest {
     @Test
     void aFollowerRestartsAtALostStartOnlyIfNoOtherReplicaCanHaveTheRecords() throws IOException {
         start(List.of(1, 2, 3), 0);
+        assertThat(partition.mustYield()).isTrue();
+        partition.markLeading();
 
         assertThat(partition.delaysRestartOf(2)).isTrue();
         assertThat(partition.delaysRestartOf(2)).isTrue();
