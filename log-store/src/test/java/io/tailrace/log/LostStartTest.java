@@ -89,7 +89,9 @@ class LostStartTest {
         log = shard.partition(PARTITION).orElseThrow();
 
         assertThat(shard.moves().want(PARTITION, other)).isTrue();
-        for (CopyTicket piece = shard.moves().next(700); !piece.isEmpty(); piece = shard.moves().next(700)) {
+        for (CopyTicket piece = shard.moves().next(700);
+                !piece.isEmpty();
+                piece = shard.moves().next(700)) {
             piece.copy();
             shard.moves().copied(piece);
         }

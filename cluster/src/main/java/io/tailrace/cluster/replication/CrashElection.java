@@ -212,7 +212,9 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
             case Event.RoundStarted started -> {
                 log = started.log();
                 complete = log == OwnLog.INCOMPLETE
-                        ? started.lastInSync().stream().filter(replicas.replicas()::contains).toList()
+                        ? started.lastInSync().stream()
+                                .filter(replicas.replicas()::contains)
+                                .toList()
                         : List.of();
                 compared = replicas;
                 List<Effect> requests = requests(nowMs);

@@ -161,7 +161,8 @@ final class DiskDamage {
             if (random.nextInt(5) == 0 && !directory.equals(Host.LOG_DIRECTORY)) {
                 files(directory).forEach(this::remove);
                 remove(directory);
-                cluster.oracle.onRemovedDirectory(victim, directory.getFileName().toString());
+                cluster.oracle.onRemovedDirectory(
+                        victim, directory.getFileName().toString());
             } else {
                 remove(file);
             }

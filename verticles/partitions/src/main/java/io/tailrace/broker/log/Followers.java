@@ -268,9 +268,7 @@ final class Followers {
     }
 
     private static boolean hasUnreportedSync(HostedPartition partition, long nowMs) {
-        return partition.log().isOnline()
-                && partition.follower().hasUnreportedSync(nowMs)
-                && mayCopy(partition, nowMs);
+        return partition.log().isOnline() && partition.follower().hasUnreportedSync(nowMs) && mayCopy(partition, nowMs);
     }
 
     /**
@@ -322,7 +320,8 @@ final class Followers {
                     : null;
             // A leader admits a follower to the ISR by its synced offset.
             return it != null && partition.mustStayOutOfSync()
-                    ? new FetchPosition(it.leaderEpoch(), it.fetchOffset(), it.lastFetchedEpoch(), it.logStartOffset(), 0)
+                    ? new FetchPosition(
+                            it.leaderEpoch(), it.fetchOffset(), it.lastFetchedEpoch(), it.logStartOffset(), 0)
                     : it;
         } catch (StorageException offline) {
             return null;

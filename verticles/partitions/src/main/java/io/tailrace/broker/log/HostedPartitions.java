@@ -378,7 +378,8 @@ final class HostedPartitions {
         for (HostedPartition hosted : followed) {
             leaders.step(hosted, new LeaderEvent.Ticked<>(hosted.log().logEndOffset()), nowMs);
         }
-        for (HostedPartition hosted : followed.stream().filter(HostedPartition::mustYield).toList()) {
+        for (HostedPartition hosted :
+                followed.stream().filter(HostedPartition::mustYield).toList()) {
             changeRole(hosted, () -> yieldIfIncomplete(hosted, nowMs), nowMs);
         }
     }
@@ -388,7 +389,8 @@ final class HostedPartitions {
      * an ISR change that the image does not show yet.
      */
     private void yieldIfIncomplete(HostedPartition hosted, long nowMs) {
-        ReplicaSet replicas = hosted.mustYield() ? hosted.leader().settledReplicas().orElse(null) : null;
+        ReplicaSet replicas =
+                hosted.mustYield() ? hosted.leader().settledReplicas().orElse(null) : null;
         if (replicas != null && replicas.partitionEpoch() == hosted.image().partitionEpoch()) {
             resign(hosted, Errors.NOT_LEADER_OR_FOLLOWER, nowMs);
             leadOrCompare(hosted, replicas, nowMs);

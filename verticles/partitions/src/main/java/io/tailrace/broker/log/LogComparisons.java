@@ -252,7 +252,11 @@ final class LogComparisons {
                     for (Election election : parts.keySet()) {
                         election.step(
                                 reply.succeeded()
-                                        ? new Event.Compared(node, comparison(election.partition, reply.result().results().get(index++)))
+                                        ? new Event.Compared(
+                                                node,
+                                                comparison(
+                                                        election.partition,
+                                                        reply.result().results().get(index++)))
                                         : new Event.Unanswered(node, isUnserved(reply.cause())));
                     }
                     return Future.succeededFuture();
@@ -268,8 +272,10 @@ final class LogComparisons {
             } catch (StorageException offline) {
                 return new Comparison(Errors.KAFKA_STORAGE_ERROR, false, -1, -1);
             }
-            if (partition.intactFrom() == partition.log().logEndOffset() && other.endOffset() >= partition.intactFrom()) {
-                return new Comparison(other.error(), true, other.lastEpoch(), other.endOffset()); // no record is left here
+            if (partition.intactFrom() == partition.log().logEndOffset()
+                    && other.endOffset() >= partition.intactFrom()) {
+                return new Comparison(
+                        other.error(), true, other.lastEpoch(), other.endOffset()); // no record is left here
             }
         }
         return new Comparison(other.error(), other.isLonger(), other.lastEpoch(), other.endOffset(), canCatchUp);

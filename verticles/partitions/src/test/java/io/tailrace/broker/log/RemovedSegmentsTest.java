@@ -113,7 +113,9 @@ class RemovedSegmentsTest {
         start(List.of(1, 2), 2);
         controller.fence(1, true);
         partition.topic(controller.image().topic("t").orElseThrow());
-        partition.follower().step(new FollowerEvent.Followed(2, partition.image().leaderEpoch()), 0);
+        partition
+                .follower()
+                .step(new FollowerEvent.Followed(2, partition.image().leaderEpoch()), 0);
         assertThat(partition.isEligibleWithoutLog()).isFalse();
 
         partition.markNewLog();
