@@ -333,6 +333,27 @@ class DamagedReplicaTest {
         assertThat(first).exists();
     }
 
+    @Test
+    void aPartitionReturnsIfAllReplicasHaveLostTheirStart() throws Exception {
+        fill(2, SMALL_SEGMENTS);
+        List<Path> first = List.of(segment(1), segment(2));
+        crash(2);
+        crash(1);
+        for (Path segment : first) {
+            Files.delete(segment);
+        }
+
+        start(1, "1");
+        start(2, "2");
+
+        until(() -> {
+            TestNode leader = nodes.get(partition().leader());
+            return leader != null && leader.append(key, "d", 1, 3, 30_000).error() == Errors.NONE;
+        });
+        assertThat(List.of(end(1), end(2))).containsOnly(4L);
+        assertThat(segment(1).resolveSibling("%020d.log".formatted(1))).exists();
+    }
+
     /** Node 1 appends three records that node 2 does not get. Both crash, and node 1 keeps only the last two. */
     private void loseCommittedRecordsOfNode1(int fencedFirst, int fencedLast) throws IOException {
         fill(2, SMALL_SEGMENTS);
