@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
+import java.util.Objects;
+import java.util.HashSet;
+import java.util.Set;
 import io.tailrace.support.Command;
 import io.tailrace.support.Minio;
 import java.io.File;
@@ -25,12 +28,14 @@ final class Levels {
     static final int MIN_SAMPLES = 6;
 
     private static final String METADATA = "__cluster_metadata";
+    private static final Pattern FILLERS = Pattern.compile("(\\d+) +\\S*jdk\\.internal\\.vm\\.Filler");
 
     enum Gauge {
         HEAP_KB(4_096, 0),
         /** Netty allocates chunks of 4 MiB. */
         DIRECT_KB(4_096, 0),
         THREADS(5, 0),
+        /** One handle for each file in the data directory is left out. Those follow retention, which DISK_KB checks. */
         FILES(20, 0),
         /** Faults slow the producers, so the retained bytes vary. A linear growth from zero would be 67 %. */
         DISK_KB(2_048, 25),
@@ -73,14 +78,21 @@ final class Levels {
                 .output();
         Files.writeString(histogram, printed);
         String metrics = cluster.get(NodeFaults.WITNESS, "/metrics");
+        long otherFiles = ClusterStatus.metric(metrics, "process_files_open_files")
+                - openDataFiles(pid, cluster.processes.data(NodeFaults.WITNESS));
         Collection<Long> tiered = minio.list(SecuredCluster.REMOTE_BUCKET).values();
         Collection<Long> backup = minio.list(SecuredCluster.BACKUP_BUCKET).values();
         Map<Gauge, Long> sample = new EnumMap<>(Gauge.class);
-        sample.put(Gauge.HEAP_KB, number(printed, "(?m)^Total +\\d+ +(\\d+)") / 1_024);
+        // A full collection leaves some dead space in place, which the histogram lists as fillers.
+        long fillerBytes = FILLERS.matcher(printed)
+                .results()
+                .mapToLong(it -> Long.parseLong(it.group(1)))
+                .sum();
+        sample.put(Gauge.HEAP_KB, (number(printed, "(?m)^Total +\\d+ +(\\d+)") - fillerBytes) / 1_024);
         // Unlike the JVM's buffer pools, this category includes what Netty allocates by itself.
         sample.put(Gauge.DIRECT_KB, number(printed, "Other \\(reserved=\\d+KB, committed=(\\d+)KB"));
         sample.put(Gauge.THREADS, ClusterStatus.metric(metrics, "jvm_threads_live_threads"));
-        sample.put(Gauge.FILES, ClusterStatus.metric(metrics, "process_files_open_files"));
+        sample.put(Gauge.FILES, otherFiles);
         sample.put(
                 Gauge.DISK_KB,
                 cluster.members().stream()
@@ -99,6 +111,16 @@ final class Levels {
         sample.put(Gauge.BACKUP_KB, backup.stream().mapToLong(it -> it).sum() / 1_024);
         sample.put(Gauge.OBJECTS, (long) tiered.size() + backup.size());
         return sample;
+    }
+
+    /** Counts the existing files below {@code data} that the process has open. Returns 0 on systems without /proc. */
+    private static long openDataFiles(String pid, Path data) throws IOException {
+        Path root = data.toRealPath();
+        Set<Path> open = new HashSet<>();
+        for (File handle : Objects.requireNonNullElse(new File("/proc/" + pid + "/fd").listFiles(), new File[0])) {
+            open.add(handle.getCanonicalFile().toPath());
+        }
+        return open.stream().filter(it -> it.startsWith(root) && Files.exists(it)).count();
     }
 
     private static long number(String text, String pattern) throws IOException {

@@ -32,7 +32,7 @@ public final class RemoteStorageKeys {
             256 << 20,
             4 << 20,
             "bytes",
-            "The space for downloaded records in the first log directory.");
+            "The space for downloaded records in the first log directory. Those that nobody reads for five minutes are dropped.");
     static final Key<Long> TIMEOUT = Key.number(
             "remote.storage.request.timeout.ms",
             20_000,

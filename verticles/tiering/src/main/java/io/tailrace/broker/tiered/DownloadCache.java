@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiered;
 
+import java.util.function.Predicate;
+import io.tailrace.protocol.time.SteadyClock;
 import io.tailrace.broker.log.RemoteStore;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -38,6 +40,7 @@ final class DownloadCache<V> {
 
         final long bytes;
         boolean isUnread = true;
+        long usedMs = SteadyClock.nowMs();
 
         Entry(long bytes) {
             this.bytes = bytes;
@@ -69,6 +72,7 @@ final class DownloadCache<V> {
         if (entry == null) {
             entry = begin(name, size, download);
         } else {
+            entry.usedMs = SteadyClock.nowMs();
             entries.putLast(name, entry);
         }
         if (entry == null) {
@@ -115,8 +119,20 @@ final class DownloadCache<V> {
 
     /** Evicts completed downloads, least recently used first, until the cache holds at most {@code targetBytes}. */
     void evictTo(long targetBytes) {
-        for (Iterator<Entry<V>> oldest = entries.values().iterator(); bytes > targetBytes && oldest.hasNext(); ) {
+        evictWhile(entry -> bytes > targetBytes);
+    }
+
+    /** Evicts the completed downloads that were last used before this time of the steady clock. */
+    void evictUnusedSince(long sinceMs) {
+        evictWhile(entry -> entry.usedMs < sinceMs);
+    }
+
+    private void evictWhile(Predicate<Entry<V>> isUnwanted) {
+        for (Iterator<Entry<V>> oldest = entries.values().iterator(); oldest.hasNext(); ) {
             Entry<V> entry = oldest.next();
+            if (!isUnwanted.test(entry)) {
+                return;
+            }
             if (entry.value.future().succeeded()) {
                 oldest.remove();
                 forget(entry);

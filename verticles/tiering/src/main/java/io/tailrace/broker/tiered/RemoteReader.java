@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiered;
 
+import io.tailrace.protocol.time.SteadyClock;
 import io.tailrace.broker.log.RemoteBatches;
 import io.tailrace.broker.log.RemoteStore;
 import io.tailrace.broker.store.DamagedObjectException;
@@ -31,6 +32,9 @@ import java.util.function.Supplier;
 public final class RemoteReader extends VerticleBase implements RemoteStore {
     private static final int THREADS = 8;
     private static final long TICK_MS = 2_000;
+
+    /** An unused download is evicted after this time. It holds a file and disk space, even if its topic was deleted. */
+    private static final long MAX_IDLE_MS = 300_000;
 
     /** The read-ahead doubles with each block that is read in sequence, up to this number of blocks. */
     private static final int MAX_READ_AHEAD_BLOCKS = 32;
@@ -96,6 +100,7 @@ public final class RemoteReader extends VerticleBase implements RemoteStore {
         tickId = Metronome.setPeriodic(vertx, TICK_MS, () -> {
             checker.tick();
             scrub.tick();
+            List.of(indexes, groups, blocks).forEach(it -> it.evictUnusedSince(SteadyClock.nowMs() - MAX_IDLE_MS));
         });
         return Future.succeededFuture();
     }

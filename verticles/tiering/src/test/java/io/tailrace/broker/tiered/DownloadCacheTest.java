@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiered;
 
+import io.tailrace.protocol.time.SteadyClock;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
@@ -38,6 +39,20 @@ class DownloadCacheTest {
             cache.get(name, 2, () -> Future.succeededFuture(name));
         }
         assertThat(evicted).containsExactly("b");
+    }
+
+    @Test
+    void evictsUnusedDownloadsOnceTheyAreComplete() {
+        long beganMs = SteadyClock.nowMs();
+        cache.get("pending", 1, this::download);
+        cache.get("a", 1, () -> Future.succeededFuture("A"));
+
+        cache.evictUnusedSince(beganMs);
+        assertThat(evicted).isEmpty();
+
+        cache.evictUnusedSince(SteadyClock.nowMs() + 1);
+        assertThat(evicted).containsExactly("A");
+        assertThat(cache.contains("pending")).isTrue();
     }
 
     @Test
