@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
-import java.util.Objects;
-import java.util.HashSet;
-import java.util.Set;
 import io.tailrace.support.Command;
 import io.tailrace.support.Minio;
 import java.io.File;
@@ -15,8 +12,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -120,7 +120,9 @@ final class Levels {
         for (File handle : Objects.requireNonNullElse(new File("/proc/" + pid + "/fd").listFiles(), new File[0])) {
             open.add(handle.getCanonicalFile().toPath());
         }
-        return open.stream().filter(it -> it.startsWith(root) && Files.exists(it)).count();
+        return open.stream()
+                .filter(it -> it.startsWith(root) && Files.exists(it))
+                .count();
     }
 
     private static long number(String text, String pattern) throws IOException {

@@ -171,6 +171,30 @@ final class StoreChangesIT {
         }
     }
 
+    /** A follower must learn the leader's last start, although it waits in its fetch session and no record arrives. */
+    @Test
+    void theRecallOfAnIdleTopicEnds() throws Exception {
+        together(id -> start(id));
+        try (Admin admin = nodes[0].admin()) {
+            NewTopic topic = new NewTopic("events", 8, (short) 2).configs(Tiers.map(topicSettings()));
+            eventually(() -> admin.createTopics(List.of(topic)).all().get());
+            List<TopicPartition> partitions = IntStream.range(0, 8)
+                    .mapToObj(it -> new TopicPartition("events", it))
+                    .toList();
+            for (TopicPartition partition : partitions) {
+                write(nodes[0], partition, 0, 20);
+            }
+            for (TopicPartition partition : partitions) {
+                awaitLocalStart(admin, partition, 12);
+            }
+
+            assertThat(tiering(nodes[0], "recall", "events")).endsWith("exit 0");
+
+            eventually(() -> assertThat(plainObjects()).isEmpty());
+            assertThat(read(nodes[0], EVENTS)).isEqualTo(numbers(0, 20));
+        }
+    }
+
     /** Writes the numbers up to 22, of which 3 to 18 are aborted. Returns the others. */
     private List<Integer> writeTransactions() throws Exception {
         write(nodes[0], EVENTS, 0, 3);

@@ -50,9 +50,9 @@ final class RecalledLogs {
                 partitions.foundCorrupt(request.partition(), nowMs);
                 return new Waiting("the local log differs from the remote store", true);
             }
-            if (TieredLogs.applyRemoteStart(partition) || outcome == LogPrefix.Outcome.PREPENDED) {
-                partitions.onLogChanged(partition, nowMs);
-            }
+            TieredLogs.applyRemoteStart(partition);
+            // Also without a change: a follower that was between two fetches during the last one has missed the start.
+            partitions.onLogChanged(partition, nowMs);
             return describe(partition, remote);
         } catch (StorageException failed) {
             return new Waiting("the local log cannot be written: " + failed.getMessage(), true);

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiered;
 
-import java.util.function.Predicate;
-import io.tailrace.protocol.time.SteadyClock;
 import io.tailrace.broker.log.RemoteStore;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 

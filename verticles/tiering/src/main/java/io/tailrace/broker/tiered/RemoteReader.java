@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiered;
 
-import io.tailrace.protocol.time.SteadyClock;
 import io.tailrace.broker.log.RemoteBatches;
 import io.tailrace.broker.log.RemoteStore;
 import io.tailrace.broker.store.DamagedObjectException;
@@ -14,6 +13,7 @@ import io.tailrace.log.TimestampedOffset;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.disk.StorageException.Kind;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;

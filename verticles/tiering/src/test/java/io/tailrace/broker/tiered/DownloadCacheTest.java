@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiered;
 
-import io.tailrace.protocol.time.SteadyClock;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
