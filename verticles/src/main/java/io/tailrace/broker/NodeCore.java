@@ -22,7 +22,7 @@ import io.tailrace.broker.log.OpenFileShare;
 import io.tailrace.broker.log.PartitionLogVerticle;
 import io.tailrace.broker.log.ScrubVerticle;
 import io.tailrace.broker.log.ShardDependencies;
-import io.tailrace.broker.log.ShardRules;
+import io.tailrace.broker.log.ShardSettings;
 import io.tailrace.broker.log.SyncPriority;
 import io.tailrace.broker.metrics.NodeMetrics;
 import io.tailrace.broker.mirror.NodeMirror;
@@ -230,7 +230,7 @@ public final class NodeCore {
 
     private Future<?> startShards(Consumer<String> deployed) {
         NodeProperties properties = metadata.properties();
-        ShardRules rules = new ShardRules(
+        ShardSettings rules = new ShardSettings(
                 config.node().id(),
                 OpenFileShare.ofShard(config.node().shards()),
                 LogMemoryShare.ofShard(config.node().shards()),

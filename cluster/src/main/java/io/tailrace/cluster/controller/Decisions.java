@@ -78,11 +78,11 @@ final class Decisions {
         creation = new TopicCreation(config, checks, names);
         topics = new TopicChanges(config, names, creation);
         configs = new ConfigAlterations(checks);
-        TopicRules rules = new TopicRules(policy);
+        ElectionConfig electionConfig = new ElectionConfig(policy);
         sessions = new Sessions(config.liveness());
         ReplicaIndex index = new ReplicaIndex();
-        moves = new NodeMoves(rules, index);
-        reassignments = new ReassignmentChanges(rules);
+        moves = new NodeMoves(electionConfig, index);
+        reassignments = new ReassignmentChanges(electionConfig);
         loads = new NodeLoads(index, config.scaling().diskMaxPercent());
         slowCopies = new SlowCopies(loads);
         meter = new MoveMeter(index, loads);
@@ -90,9 +90,9 @@ final class Decisions {
         heartbeats = new NodeHeartbeats(config, sessions, moves, stopping, new HotLeaders(config, loads));
         scaling = new ScalingStates(config, sessions, index, reassignments);
         brokers = new BrokerChanges(config, sessions, moves, heartbeats, scaling);
-        isrs = new IsrChanges(rules);
-        failures = new ReplicaFailures(rules);
-        elections = new Elections(rules);
+        isrs = new IsrChanges(electionConfig);
+        failures = new ReplicaFailures(electionConfig);
+        elections = new Elections(electionConfig);
         internalTopics = new InternalTopicSafeguards(config.internalTopics(), moves);
         replicas = new ReplicaMoves(config, index, reassignments, moves, loads, stopping);
     }

@@ -20,10 +20,10 @@ import org.apache.kafka.common.protocol.Errors;
 /** Handles ElectLeaders requests (KIP-460). */
 final class Elections {
 
-    private final TopicRules topicRules;
+    private final ElectionConfig electionConfig;
 
-    Elections(TopicRules topicRules) {
-        this.topicRules = topicRules;
+    Elections(ElectionConfig electionConfig) {
+        this.electionConfig = electionConfig;
     }
 
     ControllerReply decide(ElectLeaders request, Draft draft) {
@@ -47,7 +47,7 @@ final class Elections {
             return Outcome.refused(Errors.UNKNOWN_TOPIC_OR_PARTITION, "There is no partition " + named + ".");
         }
         PartitionImage partition = found.get();
-        Leadership.Rules rules = topicRules.of(topic.get(), image);
+        Leadership.Rules rules = electionConfig.of(topic.get(), image);
         boolean settled = unclean
                 ? partition.leader() != PartitionImage.NO_LEADER
                 : partition.leader() == partition.replicas().get(0);

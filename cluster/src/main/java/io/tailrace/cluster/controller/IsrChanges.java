@@ -31,10 +31,10 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class IsrChanges {
 
-    private final TopicRules topicRules;
+    private final ElectionConfig electionConfig;
 
-    IsrChanges(TopicRules topicRules) {
-        this.topicRules = topicRules;
+    IsrChanges(ElectionConfig electionConfig) {
+        this.electionConfig = electionConfig;
     }
 
     ControllerReply decide(AlterPartition request, Draft draft) {
@@ -87,7 +87,7 @@ final class IsrChanges {
             return Outcome.refused(Errors.INVALID_REQUEST, "Not all of the ISR " + wanted + " may sync late.");
         }
         PartitionImage after =
-                Leadership.next(before.withLate(late), wanted, Set.of(), topicRules.of(topic.get(), image));
+                Leadership.next(before.withLate(late), wanted, Set.of(), electionConfig.of(topic.get(), image));
         if (after.equals(before)) {
             return Outcome.ok();
         }

@@ -19,11 +19,11 @@ public final class NodeMoves {
     /** The maximum number of leaders that one round of rebalancing moves, as in Kafka. */
     static final int MAX_REBALANCES_PER_ROUND = 1_000;
 
-    private final TopicRules topicRules;
+    private final ElectionConfig electionConfig;
     private final ReplicaIndex index;
 
-    NodeMoves(TopicRules topicRules, ReplicaIndex index) {
-        this.topicRules = topicRules;
+    NodeMoves(ElectionConfig electionConfig, ReplicaIndex index) {
+        this.electionConfig = electionConfig;
         this.index = index;
     }
 
@@ -47,7 +47,7 @@ public final class NodeMoves {
      * partitions with an out-of-sync replica are listed, because only there can waiting help.
      */
     public List<TopicPartition> needing(int node, ClusterImage image, int max) {
-        return needing(node, index.on(node, image), topicRules, image, max);
+        return needing(node, index.on(node, image), electionConfig, image, max);
     }
 
     /**
@@ -55,14 +55,14 @@ public final class NodeMoves {
      * scans all topics, because only the controller has an index of replicas by node.
      */
     public static List<TopicPartition> needing(int node, ClusterImage image, ConfigPolicy policy, int max) {
-        return needing(node, image.topics().values(), new TopicRules(policy), image, max);
+        return needing(node, image.topics().values(), new ElectionConfig(policy), image, max);
     }
 
     private static List<TopicPartition> needing(
-            int node, Collection<TopicImage> topics, TopicRules topicRules, ClusterImage image, int max) {
+            int node, Collection<TopicImage> topics, ElectionConfig electionConfig, ClusterImage image, int max) {
         List<TopicPartition> needing = new ArrayList<>();
         for (TopicImage topic : topics) {
-            int minInSync = topicRules.of(topic, image).minInSync();
+            int minInSync = electionConfig.of(topic, image).minInSync();
             for (PartitionImage it : topic.partitions()) {
                 if (it.isr().contains(node)
                         && it.isr().size() <= it.effectiveMinIsr(minInSync)
@@ -139,7 +139,7 @@ public final class NodeMoves {
         ClusterImage image = draft.image();
         List<PartitionChanged> changes = new ArrayList<>();
         for (TopicImage topic : topics) {
-            Leadership.Rules rules = topicRules.of(topic, image);
+            Leadership.Rules rules = electionConfig.of(topic, image);
             for (PartitionImage partition : topic.partitions()) {
                 if (changes.size() < max) {
                     change.apply(partition, rules)

@@ -36,10 +36,10 @@ import org.apache.kafka.common.protocol.Errors;
  */
 public final class ReassignmentChanges {
 
-    private final TopicRules topicRules;
+    private final ElectionConfig electionConfig;
 
-    ReassignmentChanges(TopicRules topicRules) {
-        this.topicRules = topicRules;
+    ReassignmentChanges(ElectionConfig electionConfig) {
+        this.electionConfig = electionConfig;
     }
 
     public ControllerReply alter(AlterReassignments request, Draft draft) {
@@ -69,7 +69,7 @@ public final class ReassignmentChanges {
                 return Outcome.refused(
                         Errors.INVALID_REPLICA_ASSIGNMENT, "None of the replicas that would be left is in sync.");
             }
-            changed = cancelled(before, topicRules.of(topic.get(), image).minInSync());
+            changed = cancelled(before, electionConfig.of(topic.get(), image).minInSync());
         } else {
             List<Integer> target = reassignment.replicas().get();
             Optional<Outcome> defect = ManualAssignment.defect(target, Optional.empty(), image);
@@ -84,7 +84,7 @@ public final class ReassignmentChanges {
             }
             changed = moved(before, target);
         }
-        PartitionImage settled = Leadership.next(changed, before.isr(), Set.of(), topicRules.of(topic.get(), image));
+        PartitionImage settled = Leadership.next(changed, before.isr(), Set.of(), electionConfig.of(topic.get(), image));
         return settled.equals(before)
                 ? Outcome.ok()
                 : draft.emit(new PartitionChanged(topic.get().id(), settled.after(before)));

@@ -27,10 +27,10 @@ import java.util.Optional;
  */
 final class ReplicaFailures {
 
-    private final TopicRules topicRules;
+    private final ElectionConfig electionConfig;
 
-    ReplicaFailures(TopicRules topicRules) {
-        this.topicRules = topicRules;
+    ReplicaFailures(ElectionConfig electionConfig) {
+        this.electionConfig = electionConfig;
     }
 
     ControllerReply decide(ReportFailedReplicas request, Draft draft) {
@@ -54,7 +54,7 @@ final class ReplicaFailures {
             return Outcome.ok(); // the topic or partition was deleted meanwhile
         }
         PartitionImage before = topic.get().partitions().get(failed.partition());
-        Optional<PartitionImage> after = Leadership.without(before, node, true, topicRules.of(topic.get(), image));
+        Optional<PartitionImage> after = Leadership.without(before, node, true, electionConfig.of(topic.get(), image));
         if (after.filter(it -> it.leader() == PartitionImage.NO_LEADER).isPresent()) {
             return failed.readable() ? Outcome.ok() : emit(topic.get(), after.get(), draft);
         }

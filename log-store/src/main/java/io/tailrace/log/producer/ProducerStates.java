@@ -93,7 +93,7 @@ public final class ProducerStates {
         }
         ProducerState known = producers.get(batch.producerId());
         if (batch.isControl()) {
-            return SequenceRules.checkMarker(known, batch, terms.hasOwnEpoch());
+            return SequenceChecks.checkMarker(known, batch, terms.hasOwnEpoch());
         }
         if (origin.isProducer() && known != null) {
             int slot = known.find(batch.producerEpoch(), batch.baseSequence(), batch.lastSequence());
@@ -119,9 +119,9 @@ public final class ProducerStates {
                 && batch.producerId() > forgottenUpTo
                 && origin == AppendOrigin.GATEWAY
                 && batch.baseSequence() != 0) {
-            return SequenceRules.rejectNonZeroStart(batch);
+            return SequenceChecks.rejectNonZeroStart(batch);
         }
-        return SequenceRules.checkData(
+        return SequenceChecks.checkData(
                 known, verifications.find(batch.producerId()), batch, origin, terms.hasOwnEpoch());
     }
 

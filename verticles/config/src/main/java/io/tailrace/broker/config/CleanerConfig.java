@@ -2,12 +2,12 @@
 package io.tailrace.broker.config;
 
 import io.netty.util.internal.PlatformDependent;
-import io.tailrace.broker.log.CleanerRules;
+import io.tailrace.broker.log.CleanerSettings;
 import java.util.List;
 import org.apache.kafka.common.config.ConfigDef.Type;
 
 /** The log cleaner's settings, for topics with {@code cleanup.policy=compact}. */
-public record CleanerConfig(boolean isEnabled, CleanerRules rules) {
+public record CleanerConfig(boolean isEnabled, CleanerSettings rules) {
 
     static final Key<Boolean> ENABLE =
             Key.flag("log.cleaner.enable", true, "Whether topics with cleanup.policy=compact are compacted.");
@@ -38,7 +38,7 @@ public record CleanerConfig(boolean isEnabled, CleanerRules rules) {
 
     static CleanerConfig from(Settings settings) {
         return new CleanerConfig(
-                settings.get(ENABLE), new CleanerRules(settings.get(BACKOFF), mapBytes(settings), settings.get(RATE)));
+                settings.get(ENABLE), new CleanerSettings(settings.get(BACKOFF), mapBytes(settings), settings.get(RATE)));
     }
 
     /** Kafka keeps this map on a heap of many gigabytes, so its files may ask for more than the node has. */

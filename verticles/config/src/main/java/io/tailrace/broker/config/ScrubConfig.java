@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
-import io.tailrace.broker.log.ScrubRules;
+import io.tailrace.broker.log.ScrubSettings;
 import java.util.List;
 
 /** The settings of the background scan for corrupt segments. */
-public record ScrubConfig(boolean isEnabled, ScrubRules rules) {
+public record ScrubConfig(boolean isEnabled, ScrubSettings rules) {
 
     static final Key<Boolean> ENABLE = Key.flag(
             "log.scrub.enable",
@@ -29,6 +29,6 @@ public record ScrubConfig(boolean isEnabled, ScrubRules rules) {
     static final List<Key<?>> KEYS = List.of(ENABLE, INTERVAL, RATE);
 
     static ScrubConfig from(Settings settings) {
-        return new ScrubConfig(settings.get(ENABLE), new ScrubRules(settings.get(INTERVAL), settings.get(RATE)));
+        return new ScrubConfig(settings.get(ENABLE), new ScrubSettings(settings.get(INTERVAL), settings.get(RATE)));
     }
 }

@@ -6,10 +6,10 @@ import io.tailrace.broker.controller.TestController;
 import io.tailrace.broker.log.LogMetrics;
 import io.tailrace.broker.log.MovePace;
 import io.tailrace.broker.log.PartitionLogVerticle;
-import io.tailrace.broker.log.ScrubRules;
+import io.tailrace.broker.log.ScrubSettings;
 import io.tailrace.broker.log.ScrubVerticle;
 import io.tailrace.broker.log.ShardDependencies;
-import io.tailrace.broker.log.ShardRules;
+import io.tailrace.broker.log.ShardSettings;
 import io.tailrace.broker.log.SyncPriority;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.peer.PeerSecret;
@@ -101,7 +101,7 @@ final class TestNode implements AutoCloseable {
         this.controller = controller;
         this.bus = new Bus(vertx, id, shards);
         LogDirectories directories = LogDirectories.open(disk, directories(directory));
-        ShardRules rules = new ShardRules(id, 64, 100, 2, 60_000, 86_400_000, replicaLagMaxMs, true);
+        ShardSettings rules = new ShardSettings(id, 64, 100, 2, 60_000, 86_400_000, replicaLagMaxMs, true);
         ShardDependencies deps = new ShardDependencies(
                 bus,
                 controller,
@@ -172,7 +172,7 @@ final class TestNode implements AutoCloseable {
     /** Looks for rot all the time. */
     void scrub() {
         deployed.add(await(vertx.deployVerticle(
-                new ScrubVerticle(bus, disk, new ScrubRules(100, 100 << 20), new SyncPriority(LogMetrics.none())),
+                new ScrubVerticle(bus, disk, new ScrubSettings(100, 100 << 20), new SyncPriority(LogMetrics.none())),
                 ScrubVerticle.options())));
     }
 

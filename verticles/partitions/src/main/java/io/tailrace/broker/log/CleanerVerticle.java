@@ -46,18 +46,18 @@ public final class CleanerVerticle extends VerticleBase {
     private final Bus bus;
     private final Disk disk;
     private final SyncPriority priority;
-    private final Supplier<CleanerRules> rules;
+    private final Supplier<CleanerSettings> settings;
     private @Nullable OffsetMap map;
     private @Nullable CompactionTask task;
     private final PendingAnswers pending = new PendingAnswers();
     private boolean stopping;
 
-    /** @param rules returns the current settings, which may change while the node runs */
-    public CleanerVerticle(Bus bus, Disk disk, Supplier<CleanerRules> rules, SyncPriority priority) {
+    /** @param settings returns the current settings, which may change while the node runs */
+    public CleanerVerticle(Bus bus, Disk disk, Supplier<CleanerSettings> settings, SyncPriority priority) {
         this.priority = priority;
         this.bus = bus;
         this.disk = disk;
-        this.rules = rules;
+        this.settings = settings;
     }
 
     /** Returns the options with which this verticle must be deployed: one thread, which may block. */
@@ -76,7 +76,7 @@ public final class CleanerVerticle extends VerticleBase {
 
     private void backOff() {
         if (!stopping) {
-            vertx.setTimer(Math.max(1, rules.get().backoffMs()), timer -> findWork());
+            vertx.setTimer(Math.max(1, settings.get().backoffMs()), timer -> findWork());
         }
     }
 
@@ -110,7 +110,7 @@ public final class CleanerVerticle extends VerticleBase {
      */
     private OffsetMap mapFor(CompactionPlan plan) {
         long keys = plan.endOffset() - plan.firstDirtyOffset();
-        int bytes = OffsetMap.memoryFor(keys, rules.get().mapBytes());
+        int bytes = OffsetMap.memoryFor(keys, settings.get().mapBytes());
         OffsetMap known = map;
         if (known == null || known.memoryBytes() < bytes) {
             known = new OffsetMap(bytes);
@@ -144,7 +144,7 @@ public final class CleanerVerticle extends VerticleBase {
             return;
         }
         long pauseMs = priority.pauseMs(
-                System.nanoTime() - startNs, STEP_BYTES, rules.get().maxBytesPerSecond());
+                System.nanoTime() - startNs, STEP_BYTES, settings.get().maxBytesPerSecond());
         if (pauseMs >= 1) {
             vertx.setTimer(pauseMs, paused -> step(chosen));
         } else {
@@ -188,7 +188,7 @@ public final class CleanerVerticle extends VerticleBase {
             markUncleanable(
                     chosen,
                     new IllegalStateException(
-                            "log.cleaner.dedupe.buffer.size=" + rules.get().mapBytes()
+                            "log.cleaner.dedupe.buffer.size=" + settings.get().mapBytes()
                                     + " has no room for the keys of one batch at offset " + plan.firstDirtyOffset()));
             return;
         }

@@ -76,15 +76,15 @@ final class HostedPartitions {
 
     HostedPartitions(
             int shard,
-            ShardRules rules,
+            ShardSettings settings,
             ShardDependencies deps,
             ShardLog shardLog,
             LeaderHost leaders,
             Followers followers,
             ParkedReads reads,
             LogComparisons comparisons) {
-        this.nodeId = rules.nodeId();
-        this.replicaLagMaxMs = rules.replicaLagMaxMs();
+        this.nodeId = settings.nodeId();
+        this.replicaLagMaxMs = settings.replicaLagMaxMs();
         this.metadata = deps.metadata();
         this.shardLog = shardLog;
         this.configs = new LogConfigs(deps.layers(), deps.remoteStore().isPresent());

@@ -18,14 +18,14 @@ import org.apache.kafka.common.TopicPartition;
 public final class PartitionLogVerticle extends VerticleBase {
 
     private final int number;
-    private final ShardRules rules;
+    private final ShardSettings settings;
     private final ShardDependencies deps;
     private Shard shard;
 
     @SuppressWarnings("NullAway.Init") // the fields of a verticle are set by start
-    public PartitionLogVerticle(int number, ShardRules rules, ShardDependencies deps) {
+    public PartitionLogVerticle(int number, ShardSettings settings, ShardDependencies deps) {
         this.number = number;
-        this.rules = rules;
+        this.settings = settings;
         this.deps = deps;
     }
 
@@ -49,7 +49,7 @@ public final class PartitionLogVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        shard = new Shard(context, number, rules, deps, () -> System.currentTimeMillis());
+        shard = new Shard(context, number, settings, deps, () -> System.currentTimeMillis());
         return shard.start();
     }
 

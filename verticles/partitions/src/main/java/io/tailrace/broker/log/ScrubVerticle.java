@@ -69,7 +69,7 @@ public final class ScrubVerticle extends VerticleBase {
     private final Bus bus;
     private final Disk disk;
     private final SyncPriority priority;
-    private final ScrubRules rules;
+    private final ScrubSettings settings;
     private final ArrayDeque<Found> round = new ArrayDeque<>();
     private final PendingAnswers pending = new PendingAnswers();
     private @Nullable LogScrub scrub;
@@ -77,11 +77,11 @@ public final class ScrubVerticle extends VerticleBase {
     private int roundLogs;
     private boolean stopping;
 
-    public ScrubVerticle(Bus bus, Disk disk, ScrubRules rules, SyncPriority priority) {
+    public ScrubVerticle(Bus bus, Disk disk, ScrubSettings settings, SyncPriority priority) {
         this.priority = priority;
         this.bus = bus;
         this.disk = disk;
-        this.rules = rules;
+        this.settings = settings;
     }
 
     /** Returns the options with which this verticle must be deployed: one thread, which may block. */
@@ -94,7 +94,7 @@ public final class ScrubVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        schedule(Math.min(INITIAL_DELAY_MS, rules.intervalMs()), this::startRound);
+        schedule(Math.min(INITIAL_DELAY_MS, settings.intervalMs()), this::startRound);
         return Future.succeededFuture();
     }
 
@@ -129,7 +129,7 @@ public final class ScrubVerticle extends VerticleBase {
         }
         if (found == null) {
             LOG.debug("scrub: {} bytes in {} logs were checked", roundBytes, roundLogs);
-            schedule(rules.intervalMs(), this::startRound);
+            schedule(settings.intervalMs(), this::startRound);
             return;
         }
         roundLogs++;
@@ -179,7 +179,7 @@ public final class ScrubVerticle extends VerticleBase {
         }
         long bytes = begun.bytesRead() - before;
         roundBytes += bytes;
-        long pauseMs = priority.pauseMs(System.nanoTime() - startNs, bytes, rules.maxBytesPerSecond());
+        long pauseMs = priority.pauseMs(System.nanoTime() - startNs, bytes, settings.maxBytesPerSecond());
         if (done) {
             begun.close();
             scrub = null;

@@ -66,7 +66,7 @@ final class Shard implements ReadPipeline.Host {
     private final Vertx vertx;
     private final Context context;
     private final int shard;
-    private final ShardRules rules;
+    private final ShardSettings settings;
     private final ShardDependencies deps;
     private final LongSupplier wallClock;
     private final ArrayDeque<Call<LogRequest<?>>> queue = new ArrayDeque<>();
@@ -113,35 +113,35 @@ final class Shard implements ReadPipeline.Host {
      *
      * @param wallClock returns the time for timestamps, in epoch milliseconds
      */
-    Shard(Context context, int shard, ShardRules rules, ShardDependencies deps, LongSupplier wallClock) {
+    Shard(Context context, int shard, ShardSettings settings, ShardDependencies deps, LongSupplier wallClock) {
         this.vertx = context.owner();
         this.context = context;
         this.shard = shard;
-        this.rules = rules;
+        this.settings = settings;
         this.deps = deps;
         this.wallClock = wallClock;
         long nowMs = SteadyClock.nowMs();
         helpers = new SyncHelpers(shard);
-        shardLog = openLogs(shard, rules, deps, nowMs);
+        shardLog = openLogs(shard, settings, deps, nowMs);
         deadlines = new DeadlineWheel(nowMs);
-        ReplicaWindows windows = new ReplicaWindows(rules.nodeId(), rules.replicaLagMaxMs());
-        PartitionReader reader = new PartitionReader(shardLog, deps.inTouch(), rules.followersServe(), windows);
+        ReplicaWindows windows = new ReplicaWindows(settings.nodeId(), settings.replicaLagMaxMs());
+        PartitionReader reader = new PartitionReader(shardLog, deps.inTouch(), settings.followersServe(), windows);
         TouchedPartitions touched = new TouchedPartitions(recent);
         PageLoader loader = new PageLoader(shard, new SyncPriority(deps.meters()));
         RemoteReads remote = new RemoteReads(context, deps.remoteStore());
         pipeline = new ReadPipeline(context, replies, reader, recent, loader, remote, this);
-        parked = new ParkedReads(replies, deadlines, pipeline, rules.followersServe());
-        proposals = new IsrProposals(context, deps.controller(), rules.nodeId());
+        parked = new ParkedReads(replies, deadlines, pipeline, settings.followersServe());
+        proposals = new IsrProposals(context, deps.controller(), settings.nodeId());
         leaders = new LeaderHost(replies, deadlines, touched, parked, proposals, windows, deps.meters());
-        reads = new Reads(replies, leaders, parked, reader, windows, rules.followersServe());
-        failures = new FailureReports(context, deps.controller(), rules.nodeId());
-        FollowerPages pages = new FollowerPages(LinuxCalls::releasePages, rules.followersServe());
-        followers = new Followers(replies, touched, parked, pages, new FollowerWindow(rules.nodeId()));
+        reads = new Reads(replies, leaders, parked, reader, windows, settings.followersServe());
+        failures = new FailureReports(context, deps.controller(), settings.nodeId());
+        FollowerPages pages = new FollowerPages(LinuxCalls::releasePages, settings.followersServe());
+        followers = new Followers(replies, touched, parked, pages, new FollowerWindow(settings.nodeId()));
         replicas = NodeChannel.withBuffers(
                 vertx, deps.metadata(), Addresses::replicas, CompareLogs.class, CompareLogs.Reply.class);
         comparisons =
-                new LogComparisons(vertx, rules.nodeId(), deps, replicas, this::leadAfterComparison, this::endTurn);
-        partitions = new HostedPartitions(shard, rules, deps, shardLog, leaders, followers, parked, comparisons);
+                new LogComparisons(vertx, settings.nodeId(), deps, replicas, this::leadAfterComparison, this::endTurn);
+        partitions = new HostedPartitions(shard, settings, deps, shardLog, leaders, followers, parked, comparisons);
         backPressure = new BackPressure(windows, leaders, partitions, deps.meters());
         cleanables = new Cleanables(partitions);
         lookups = new Lookups(partitions, deps.directories());
@@ -155,18 +155,18 @@ final class Shard implements ReadPipeline.Host {
                 parked,
                 followers,
                 partitions);
-        housekeeping = new Housekeeping(vertx, partitions, pipeline, deps, rules.retentionCheckMs(), nowMs);
+        housekeeping = new Housekeeping(vertx, partitions, pipeline, deps, settings.retentionCheckMs(), nowMs);
         moves = new DirectoryMoves(vertx, partitions, deps, this::idleTurn);
         recent.tick(nowMs);
     }
 
-    private static ShardLog openLogs(int shard, ShardRules rules, ShardDependencies deps, long nowMs) {
+    private static ShardLog openLogs(int shard, ShardSettings settings, ShardDependencies deps, long nowMs) {
         LogConfig defaults =
                 TopicConfigs.logConfig(deps.layers().apply(deps.metadata().image()), Map.of());
         int shards = deps.bus().shardCount();
         ShardLog shardLog = ShardLog.open(
                 deps.directories(),
-                rules.config(shard),
+                settings.config(shard),
                 id -> PartitionKey.shard(id.topic(), id.partition(), shards) == shard,
                 defaults,
                 nowMs);
@@ -189,7 +189,7 @@ final class Shard implements ReadPipeline.Host {
         idleTurn();
         consumer = deps.bus().serveLog(shard, this::enqueue);
         if (shard == 0) {
-            otherNodes = replicas.serve(rules.nodeId(), request -> ComparedLogs.askShards(deps.bus(), request));
+            otherNodes = replicas.serve(settings.nodeId(), request -> ComparedLogs.askShards(deps.bus(), request));
         }
         return consumer.completion();
     }

@@ -442,7 +442,7 @@ final class StreamMachine<T> {
             if (entry.staged != null && !canFollow(state, request)) {
                 break;
             }
-            StreamReply unwritten = WriteRules.check(state, request);
+            StreamReply unwritten = WriteChecks.check(state, request);
             if (unwritten != null && entry.staged != null) {
                 break;
             }
@@ -456,7 +456,7 @@ final class StreamMachine<T> {
                 return false;
             }
             entry.usedMs = now.steadyMs;
-            StreamState after = WriteRules.apply(state, request);
+            StreamState after = WriteChecks.apply(state, request);
             add(entry, entry.queue.remove(), request, isCompacted ? after.withTable() : after, batch, now);
             if (call.needsOwnBatch) {
                 return false;

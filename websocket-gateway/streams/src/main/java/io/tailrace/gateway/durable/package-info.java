@@ -4,7 +4,7 @@
  *
  * <p>{@link io.tailrace.gateway.durable.StreamRoutes} turns HTTP into requests, which
  * {@link io.tailrace.gateway.durable.DurableStreams} sends to the leader of the key's partition. There
- * {@code StreamMachine} and {@code WriteRules} decide, and {@code StreamHost} reads and writes the log.
+ * {@code StreamMachine} and {@code WriteChecks} decide, and {@code StreamHost} reads and writes the log.
  */
 @NullMarked
 package io.tailrace.gateway.durable;

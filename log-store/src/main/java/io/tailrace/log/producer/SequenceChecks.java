@@ -10,14 +10,14 @@ import org.jspecify.annotations.Nullable;
  * Checks a batch's producer epoch and sequence numbers against the producer's state. It has no side effects.
  * {@link ProducerStates} describes the rules.
  */
-final class SequenceRules {
+final class SequenceChecks {
 
     private static final ProducerVerdict ACCEPTED = ProducerVerdict.Accepted.ACCEPTED;
 
     /** The coordinator epoch of a producer that no coordinator has sent a marker for. */
     private static final int NO_COORDINATOR = -1;
 
-    private SequenceRules() {}
+    private SequenceChecks() {}
 
     /**
      * Checks whether a transaction marker may be appended.

@@ -8,4 +8,4 @@ package io.tailrace.broker.log;
  * @param mapBytes the maximum size of the key map
  * @param maxBytesPerSecond the maximum read rate
  */
-public record CleanerRules(long backoffMs, int mapBytes, double maxBytesPerSecond) {}
+public record CleanerSettings(long backoffMs, int mapBytes, double maxBytesPerSecond) {}

@@ -7,4 +7,4 @@ package io.tailrace.broker.log;
  * @param intervalMs the pause between two passes over all logs
  * @param maxBytesPerSecond the maximum read rate
  */
-public record ScrubRules(long intervalMs, long maxBytesPerSecond) {}
+public record ScrubSettings(long intervalMs, long maxBytesPerSecond) {}

@@ -13,11 +13,11 @@ import org.apache.kafka.common.config.TopicConfig;
 /**
  * Looks up a topic's election settings: its own override, else the cluster's dynamic default, else this node's default.
  */
-final class TopicRules {
+final class ElectionConfig {
 
     private final ConfigPolicy policy;
 
-    TopicRules(ConfigPolicy policy) {
+    ElectionConfig(ConfigPolicy policy) {
         this.policy = policy;
     }
 

@@ -16,7 +16,7 @@ import io.tailrace.log.producer.ProducerLimits;
  *     sync
  * @param followersServe true if consumers read from followers (KIP-392), which then get each new high watermark at once
  */
-public record ShardRules(
+public record ShardSettings(
         int nodeId,
         int maxOpenFiles,
         int maxLogsInMemory,

@@ -12,9 +12,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Decides whether a write is accepted, given the state of its key. */
-final class WriteRules {
+final class WriteChecks {
 
-    private WriteRules() {}
+    private WriteChecks() {}
 
     /** Returns the reply to a request that writes nothing, or null if it must be written. */
     static @Nullable StreamReply check(StreamState state, StreamRequest write) {
