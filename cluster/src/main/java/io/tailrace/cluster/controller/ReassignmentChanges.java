@@ -84,7 +84,8 @@ public final class ReassignmentChanges {
             }
             changed = moved(before, target);
         }
-        PartitionImage settled = Leadership.next(changed, before.isr(), Set.of(), electionConfig.of(topic.get(), image));
+        PartitionImage settled =
+                Leadership.next(changed, before.isr(), Set.of(), electionConfig.of(topic.get(), image));
         return settled.equals(before)
                 ? Outcome.ok()
                 : draft.emit(new PartitionChanged(topic.get().id(), settled.after(before)));

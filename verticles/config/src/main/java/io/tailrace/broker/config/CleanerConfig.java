@@ -38,7 +38,8 @@ public record CleanerConfig(boolean isEnabled, CleanerSettings rules) {
 
     static CleanerConfig from(Settings settings) {
         return new CleanerConfig(
-                settings.get(ENABLE), new CleanerSettings(settings.get(BACKOFF), mapBytes(settings), settings.get(RATE)));
+                settings.get(ENABLE),
+                new CleanerSettings(settings.get(BACKOFF), mapBytes(settings), settings.get(RATE)));
     }
 
     /** Kafka keeps this map on a heap of many gigabytes, so its files may ask for more than the node has. */
