@@ -66,8 +66,11 @@ final class BackupDriver {
         void onSweepFailed(String reason);
     }
 
-    /** @param missing the objects that the backup needs, and that the store did not list */
-    private record Listing(Set<ObjectId> missing, Set<Long> runs, int names) {}
+    /**
+     * @param missing the objects that the backup needs, and that the store did not list
+     * @param newestMs the time of the newest catalog; 0 without one
+     */
+    private record Listing(Set<ObjectId> missing, Set<Long> runs, long newestMs, int names) {}
 
     private final Host host;
     private final BackupRun.Dependencies dependencies;
@@ -289,11 +292,12 @@ final class BackupDriver {
                 ObjectId.parse(leaf).ifPresent(missing::remove);
             });
             List<PointName> points = folder.points();
-            return new Listing(missing, runsOf(points), names[0] + points.size());
+            long newestMs = points.isEmpty() ? 0 : points.getLast().timeMs();
+            return new Listing(missing, runsOf(points), newestMs, names[0] + points.size());
         } catch (IOException failed) {
             // Only log the failure. If the store stays unreachable, writing and verification fail too, and report it.
             LOG.debug("could not list the backup", failed);
-            return new Listing(Set.of(), Set.of(), 0);
+            return new Listing(Set.of(), Set.of(), 0, 0);
         }
     }
 
@@ -308,6 +312,9 @@ final class BackupDriver {
         Listing found = listing.join();
         listing = null;
         nextListingMs = steadyMs() + rules.intervalMs() * (INTERVALS_PER_LISTING + found.names() / NAMES_PER_PAGE);
+        // A former controller may finish its last point after this run has begun. If its clock is ahead, a restore would
+        // take that point for the newest.
+        current.continueAfter(found.newestMs());
         current.onDamage(found.missing().stream()
                 .map(it -> new VerifyPass.Damage(
                         BackupFolder.DATA, it, true, "the object " + folderName + "/data/" + it.leaf() + " is missing"))

@@ -163,6 +163,11 @@ final class BackupRun {
         return lastTimeMs;
     }
 
+    /** Makes all later catalogs of this run newer than the given time. */
+    void continueAfter(long timeMs) {
+        lastTimeMs = Math.max(lastTimeMs, timeMs);
+    }
+
     /**
      * Returns true if the next restore point may omit unavailable partitions, because they have delayed it for too
      * long.

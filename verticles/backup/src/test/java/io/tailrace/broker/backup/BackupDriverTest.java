@@ -54,6 +54,25 @@ final class BackupDriverTest {
     }
 
     @Test
+    void newPointsSortAfterALatePointOfAFormerControllerWhoseClockIsAhead() throws IOException {
+        ModelCluster successor = cluster(logs);
+        successor.metadata.putAll(cluster.metadata);
+        assertThat(next(successor)).isEmpty();
+        long aheadMs = 40 * ModelCluster.INTERVAL_MS;
+        nowMs += aheadMs;
+        assertThat(next(cluster)).isEmpty();
+        nowMs -= aheadMs;
+
+        logs.appendToAll();
+        for (int i = 0; i < 10; i++) {
+            assertThat(next(successor)).isEmpty();
+        }
+
+        assertThat(successor.newestPoint().catalog().lastPointMs()).isEqualTo(successor.state.lastPointMs());
+        assertRestores(successor, "a");
+    }
+
+    @Test
     void aListingFindsMissingObjectsAndPointsContinueDuringTheRepair() throws IOException {
         long bytes = cluster.state.bytes();
         store.objects.keySet().removeIf(name -> name.contains("/data/"));
