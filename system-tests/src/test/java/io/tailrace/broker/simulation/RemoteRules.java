@@ -8,11 +8,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
 /** Compares the remote store with the metadata. */
 record RemoteRules(SimCluster cluster) {
+    /** The topic id, partition, generation, end offset and leader epoch in the name of an object. */
+    private static final Pattern OBJECT = Pattern.compile("([\\w-]{22})\\.(\\d+)\\.(\\d+)/(\\d{20})-(\\d+)-.*");
+
     /** Returns the logs that have orphans or lack objects, and the partitions whose uploads are behind. */
     List<String> defects() {
         RemoteImage remote = cluster.image().remote();
@@ -20,6 +25,7 @@ record RemoteRules(SimCluster cluster) {
         Map<String, Long> surplus = new TreeMap<>();
         cluster.store.names().stream()
                 .filter(name -> name.startsWith(root) && !name.equals(root + "store"))
+                .filter(name -> !mayStillBeAdded(name.substring(root.length())))
                 .forEach(name -> surplus.merge(name.substring(root.length()).replaceFirst("/.*", ""), 1L, Long::sum));
         remote.logs()
                 .forEach((topicId, logs) -> logs.forEach((partition, log) -> log.spans()
@@ -53,6 +59,30 @@ record RemoteRules(SimCluster cluster) {
             }
         }
         return defects;
+    }
+
+    /**
+     * Returns true for an object beyond the end of its log that the current leader has uploaded. Its request to add the
+     * object may be in flight, so no sweep deletes it before the next upload, and an idle log may have none.
+     */
+    private boolean mayStillBeAdded(String name) {
+        Matcher parts = OBJECT.matcher(name);
+        if (!parts.matches()) {
+            return false;
+        }
+        Uuid topicId = Uuid.fromString(parts.group(1));
+        int index = Integer.parseInt(parts.group(2));
+        RemoteLog log = cluster.image().remote().log(topicId, index);
+        return log != null
+                && log.generation() == Long.parseLong(parts.group(3))
+                && log.endOffset() < Long.parseLong(parts.group(4))
+                && cluster.image()
+                                .topic(topicId)
+                                .orElseThrow()
+                                .partitions()
+                                .get(index)
+                                .leaderEpoch()
+                        == Integer.parseInt(parts.group(5));
     }
 
     /** Returns a defect until the store has an object of records. */
