@@ -90,6 +90,9 @@ final class BackupDriver {
     private long nextListingMs;
     private long nextSweepMs;
 
+    /** The start of this run or of its last verification pass, on the steady clock. */
+    private long passBegunSteadyMs;
+
     BackupDriver(
             Host host,
             BackupRun.Dependencies dependencies,
@@ -224,6 +227,7 @@ final class BackupDriver {
         wroteMs = nowMs();
         nextListingMs = 0;
         nextSweepMs = 0;
+        passBegunSteadyMs = steadyMs();
         if (!next.verification().isPassRunning()) {
             next.beginPass(Math.max(next.nextTimeMs(), host.settings().time(BackupSettings.VERIFY_REQUESTED)));
         }
@@ -265,8 +269,11 @@ final class BackupDriver {
         if (!state.isPassRunning()) {
             pass = null;
         }
-        if (requestedMs > lastBegunMs || (isIdle && nowMs() - lastBegunMs >= rules.verifyIntervalMs())) {
+        // After the clock was set back, the last pass has a time in the future.
+        long sinceLastMs = Math.max(nowMs() - lastBegunMs, steadyMs() - passBegunSteadyMs);
+        if (requestedMs > lastBegunMs || (isIdle && sinceLastMs >= rules.verifyIntervalMs())) {
             cancelPass();
+            passBegunSteadyMs = steadyMs();
             current.beginPass(Math.max(current.nextTimeMs(), requestedMs));
             state = current.verification();
         }

@@ -73,6 +73,39 @@ final class BackupDriverTest {
     }
 
     @Test
+    void verificationContinuesAfterTheClockWasSetBack() {
+        long stepMs = 40 * ModelCluster.INTERVAL_MS;
+        nowMs += stepMs;
+        cluster.clockStepMs = stepMs;
+        for (int i = 0; i < 3; i++) {
+            next(cluster);
+            cluster.verify(Integer.MAX_VALUE);
+        }
+        long verifiedMs = cluster.state.verifiedMs();
+        assertThat(verifiedMs).isGreaterThan(nowMs - stepMs);
+        nowMs -= stepMs;
+        cluster.clockStepMs = 0;
+
+        for (int i = 0; i < 16; i++) {
+            next(cluster);
+            cluster.verify(Integer.MAX_VALUE);
+        }
+
+        assertThat(cluster.state.verifiedMs()).isGreaterThan(verifiedMs);
+    }
+
+    @Test
+    void oneDamagedResponseLosesNoPoint() {
+        cluster.restart();
+        store.damagesNextRead = true;
+
+        assertThat(next(cluster)).isEmpty();
+
+        assertThat(store.damagesNextRead).isFalse();
+        assertThat(incidents()).isEmpty();
+    }
+
+    @Test
     void aListingFindsMissingObjectsAndPointsContinueDuringTheRepair() throws IOException {
         long bytes = cluster.state.bytes();
         store.objects.keySet().removeIf(name -> name.contains("/data/"));

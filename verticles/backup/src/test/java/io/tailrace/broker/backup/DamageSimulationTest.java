@@ -150,6 +150,7 @@ final class DamageSimulationTest {
             for (int i = random.nextInt(3); i >= 0 && !names.isEmpty(); i--) {
                 String name = random.nextBoolean() ? names.getLast() : names.get(random.nextInt(names.size()));
                 byte[] bytes = store.uploaded.get(name).clone();
+                boolean wasDamaged = !isIntact(name);
                 switch (random.nextInt(4)) {
                     case 0 -> store.objects.remove(name);
                     case 1 -> store.objects.put(name, Arrays.copyOf(bytes, random.nextInt(bytes.length)));
@@ -158,6 +159,11 @@ final class DamageSimulationTest {
                         bytes[random.nextInt(bytes.length)] ^= (byte) (1 << random.nextInt(8));
                         store.objects.put(name, bytes);
                     }
+                }
+                // Replacing an object with itself must not heal it: a sweep may have deleted what a damaged catalog
+                // lists.
+                if (wasDamaged && isIntact(name)) {
+                    store.objects.remove(name);
                 }
                 harmed.add(name);
             }

@@ -33,6 +33,9 @@ final class FaultyStore implements ObjectStore {
 
     boolean rejectsDeletions;
 
+    /** The response to the next read has a changed bit, while the object stays intact. */
+    boolean damagesNextRead;
+
     private final Random random;
     private final Consumer<String> onCreate;
     private final Set<String> everCreated = new HashSet<>();
@@ -117,6 +120,11 @@ final class FaultyStore implements ObjectStore {
             throw new NoSuchFileException(name);
         }
         read.put(name, all);
+        if (damagesNextRead) {
+            damagesNextRead = false;
+            all = all.clone();
+            all[0] ^= 1;
+        }
         return Arrays.copyOfRange(
                 all, (int) Math.min(position, all.length), (int) Math.min(position + length, all.length));
     }

@@ -38,6 +38,9 @@ final class ModelCluster implements BackupDriver.Host {
     BackupState state = BackupState.STARTING;
     long deleteRetentionMs = 86_400_000;
 
+    /** The part of the wall clock's time that the steady clock has not followed. */
+    long clockStepMs;
+
     private final ObjectStore store;
     private final Random random;
     private final BackupRun.Dependencies dependencies;
@@ -49,7 +52,12 @@ final class ModelCluster implements BackupDriver.Host {
         this.store = store;
         this.random = random;
         this.dependencies = new BackupRun.Dependencies(
-                rules(retentionMs, PARTITION_WAIT_MS), this::ask, this::logConfig, clock, clock, 500);
+                rules(retentionMs, PARTITION_WAIT_MS),
+                this::ask,
+                this::logConfig,
+                clock,
+                () -> clock.getAsLong() - clockStepMs,
+                500);
         restart();
     }
 

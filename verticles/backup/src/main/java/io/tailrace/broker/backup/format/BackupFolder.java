@@ -105,7 +105,19 @@ public record BackupFolder(ObjectStore store, String name, StoreKey key) {
         return read(POINTS, point.leaf(), base);
     }
 
+    /** Reads a damaged catalog again. One changed response must not make a controller give up all points of a base. */
     private Catalog read(String kind, String leaf, Catalog base) throws IOException {
+        try {
+            return readOnce(kind, leaf, base);
+        } catch (DamagedObjectException damaged) {
+            if (damaged.isMissing()) {
+                throw damaged;
+            }
+            return readOnce(kind, leaf, base);
+        }
+    }
+
+    private Catalog readOnce(String kind, String leaf, Catalog base) throws IOException {
         try {
             return base.withChanges(range(kind, leaf, 0, Integer.MAX_VALUE));
         } catch (EOFException cut) {
