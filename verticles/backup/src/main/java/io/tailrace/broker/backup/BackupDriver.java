@@ -319,9 +319,8 @@ final class BackupDriver {
         Listing found = listing.join();
         listing = null;
         nextListingMs = steadyMs() + rules.intervalMs() * (INTERVALS_PER_LISTING + found.names() / NAMES_PER_PAGE);
-        // A former controller may finish its last point after this run has begun. If its clock is ahead, a restore
-        // would
-        // take that point for the newest.
+        // A former controller may finish its last point after this run has begun. If its clock is ahead,
+        // a restore would take that point for the newest.
         current.continueAfter(found.newestMs());
         current.onDamage(found.missing().stream()
                 .map(it -> new VerifyPass.Damage(

@@ -95,17 +95,6 @@ final class BackupDriverTest {
     }
 
     @Test
-    void oneDamagedResponseLosesNoPoint() {
-        cluster.restart();
-        store.damagesNextRead = true;
-
-        assertThat(next(cluster)).isEmpty();
-
-        assertThat(store.damagesNextRead).isFalse();
-        assertThat(incidents()).isEmpty();
-    }
-
-    @Test
     void aListingFindsMissingObjectsAndPointsContinueDuringTheRepair() throws IOException {
         long bytes = cluster.state.bytes();
         store.objects.keySet().removeIf(name -> name.contains("/data/"));

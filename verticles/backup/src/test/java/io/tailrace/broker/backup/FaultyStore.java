@@ -33,8 +33,8 @@ final class FaultyStore implements ObjectStore {
 
     boolean rejectsDeletions;
 
-    /** The response to the next read has a changed bit, while the object stays intact. */
-    boolean damagesNextRead;
+    /** The objects whose next read returns a changed bit. */
+    final Set<String> damagedInTransit = new HashSet<>();
 
     private final Random random;
     private final Consumer<String> onCreate;
@@ -120,10 +120,9 @@ final class FaultyStore implements ObjectStore {
             throw new NoSuchFileException(name);
         }
         read.put(name, all);
-        if (damagesNextRead) {
-            damagesNextRead = false;
+        if (damagedInTransit.remove(name)) {
             all = all.clone();
-            all[0] ^= 1;
+            all[(int) position] ^= 1;
         }
         return Arrays.copyOfRange(
                 all, (int) Math.min(position, all.length), (int) Math.min(position + length, all.length));

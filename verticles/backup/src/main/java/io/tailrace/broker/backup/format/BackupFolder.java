@@ -48,6 +48,13 @@ public record BackupFolder(ObjectStore store, String name, StoreKey key) {
 
     private static final Pattern NAME = Pattern.compile("([0-9a-z]+)-[0-9a-f]{8}");
 
+    /** An object counts as damaged only if this many reads find damage, because the transfer may have caused it. */
+    private static final int MAX_READS = 3;
+
+    private interface Read<T> {
+        T run() throws IOException;
+    }
+
     /** Returns the folder of a cluster. Its name depends on the secret. */
     public static BackupFolder of(ObjectStore store, String id, String secret) {
         StoreKey key = StoreKey.of(secret, id);
@@ -105,23 +112,25 @@ public record BackupFolder(ObjectStore store, String name, StoreKey key) {
         return read(POINTS, point.leaf(), base);
     }
 
-    /** Reads a damaged catalog again. One changed response must not make a controller give up all points of a base. */
     private Catalog read(String kind, String leaf, Catalog base) throws IOException {
-        try {
-            return readOnce(kind, leaf, base);
-        } catch (DamagedObjectException damaged) {
-            if (damaged.isMissing()) {
-                throw damaged;
+        return retryIfDamaged(() -> {
+            try {
+                return base.withChanges(range(kind, leaf, 0, Integer.MAX_VALUE));
+            } catch (EOFException cut) {
+                throw incomplete(kind, leaf);
             }
-            return readOnce(kind, leaf, base);
-        }
+        });
     }
 
-    private Catalog readOnce(String kind, String leaf, Catalog base) throws IOException {
-        try {
-            return base.withChanges(range(kind, leaf, 0, Integer.MAX_VALUE));
-        } catch (EOFException cut) {
-            throw incomplete(kind, leaf);
+    private static <T> T retryIfDamaged(Read<T> read) throws IOException {
+        for (int reads = 1; ; reads++) {
+            try {
+                return read.run();
+            } catch (DamagedObjectException damaged) {
+                if (damaged.isMissing() || reads == MAX_READS) {
+                    throw damaged;
+                }
+            }
         }
     }
 
@@ -160,9 +169,12 @@ public record BackupFolder(ObjectStore store, String name, StoreKey key) {
      * @throws DamagedObjectException unless the object exists and was written under this name, with this folder's key
      */
     public void probe(String kind, ObjectId object) throws IOException {
-        if (range(kind, object.leaf(), 0, 1).read() < 0) {
-            throw incomplete(kind, object.leaf());
-        }
+        retryIfDamaged(() -> {
+            if (range(kind, object.leaf(), 0, 1).read() < 0) {
+                throw incomplete(kind, object.leaf());
+            }
+            return true;
+        });
     }
 
     /**
@@ -171,8 +183,11 @@ public record BackupFolder(ObjectStore store, String name, StoreKey key) {
      * @throws DamagedObjectException if it is missing, changed or shorter than {@code minBytes}
      */
     public void verify(String kind, String leaf, long minBytes, ObjectVerifier.Throttle throttle) throws IOException {
-        new ObjectVerifier(store, key, throttle)
-                .verify(path(kind, leaf), in -> kind.equals(DATA) ? in : new InflaterInputStream(in), minBytes);
+        retryIfDamaged(() -> {
+            new ObjectVerifier(store, key, throttle)
+                    .verify(path(kind, leaf), in -> kind.equals(DATA) ? in : new InflaterInputStream(in), minBytes);
+            return true;
+        });
     }
 
     DamagedObjectException incomplete(String kind, String leaf) {
