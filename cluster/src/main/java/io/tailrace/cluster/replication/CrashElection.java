@@ -98,8 +98,10 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
          * A round of comparisons begins. Send it only while {@link CrashElection#needsComparison} is true.
          *
          * @param lastInSync the other replicas that were in sync at the last commit: the ELR and the last known ELR
+         * @param crashed the last known ELR. Each of these nodes has registered again since its crash, so it is likely to
+         *     return if it is down
          */
-        record RoundStarted(OwnLog log, List<Integer> lastInSync) implements Event {}
+        record RoundStarted(OwnLog log, List<Integer> lastInSync, List<Integer> crashed) implements Event {}
 
         /** A node has responded. */
         record Compared(int node, Comparison comparison) implements Event {}
@@ -151,6 +153,9 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
 
     /** The replicas that should have the committed records which an incomplete log lacks. Empty for other logs. */
     private List<Integer> complete = List.of();
+
+    /** See {@link Event.RoundStarted#crashed}. */
+    private List<Integer> crashed = List.of();
 
     private boolean hasWarned;
 
@@ -216,6 +221,7 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
                                 .filter(replicas.replicas()::contains)
                                 .toList()
                         : List.of();
+                crashed = started.crashed();
                 compared = replicas;
                 List<Effect> requests = requests(nowMs);
                 comparisons.clear();
@@ -233,6 +239,7 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
                 boolean isDown = it.isUnserved()
                         && !hasLostLog()
                         && !complete.contains(it.node())
+                        && !crashed.contains(it.node())
                         && nowMs - startMs >= MAX_UNSERVED_MS;
                 comparisons.put(it.node(), isDown ? Comparison.NOT_LONGER : Comparison.SILENT);
             }
@@ -258,6 +265,7 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
     private boolean isToBeAsked(int node, long nowMs) {
         return isActive(node)
                 || hasLostLog()
+                || crashed.contains(node)
                 || (replicas.leaderEpoch() > 0 && nowMs - startMs < MAX_FENCED_WAIT_MS)
                 || comparisons.getOrDefault(node, Comparison.NOT_LONGER).isLonger();
     }

@@ -27,6 +27,7 @@ final class CrashElectionTest {
     private CrashElection election;
     private OwnLog log;
     private List<Integer> lastInSync = List.of();
+    private List<Integer> crashed = List.of();
 
     @Test
     void comparesOnlyIfTheLogMayHaveLostRecords() {
@@ -171,6 +172,18 @@ final class CrashElectionTest {
     }
 
     @Test
+    void waitsLongForANodeThatWasInSyncUntilItCrashedAndIsDownAgain() {
+        crashed = List.of(3);
+        elect(OwnLog.FOUND, replicas(4, 2, 1, 2));
+        assertThat(round(MAX_WAIT_MS - 1, notLonger(2, 3, 5), down(3))).isEmpty();
+        assertThat(asked(MAX_WAIT_MS - 1)).containsExactly(2, 3);
+        assertThat(round(MAX_WAIT_MS, notLonger(2, 3, 5), down(3))).endsWith(LEAD);
+
+        elect(OwnLog.FOUND, replicas(4, 2, 1, 3));
+        assertThat(round(MAX_UNSERVED_MS, down(2), notLonger(3, 3, 5))).containsExactly(LEAD);
+    }
+
+    @Test
     void aNodeWithANewDiskWaitsLongForANodeThatIsDown() {
         elect(OwnLog.NEW, replicas(4, 2, 1, 2));
 
@@ -268,7 +281,7 @@ final class CrashElectionTest {
     /** Starts a round, and returns the nodes that are asked. */
     private List<Integer> asked(long nowMs) {
         assertThat(election.needsComparison()).isTrue();
-        return election.step(new Event.RoundStarted(log, lastInSync), nowMs).stream()
+        return election.step(new Event.RoundStarted(log, lastInSync, crashed), nowMs).stream()
                 .map(effect -> ((Effect.Ask) effect).node())
                 .toList();
     }

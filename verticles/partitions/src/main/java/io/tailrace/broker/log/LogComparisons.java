@@ -190,7 +190,8 @@ final class LogComparisons {
                 List<Integer> lastInSync = Stream.concat(image.elr().stream(), image.lastKnownElr().stream())
                         .filter(node -> node != nodeId)
                         .toList();
-                for (Effect effect : election.step(new Event.RoundStarted(ownLog(election.partition), lastInSync))) {
+                Event started = new Event.RoundStarted(ownLog(election.partition), lastInSync, image.lastKnownElr());
+                for (Effect effect : election.step(started)) {
                     if (part != null && effect instanceof Effect.Ask(int node)) {
                         byNode.computeIfAbsent(node, first -> new LinkedHashMap<>())
                                 .put(election, part);
