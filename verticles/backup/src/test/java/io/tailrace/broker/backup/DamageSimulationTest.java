@@ -160,8 +160,8 @@ final class DamageSimulationTest {
                         store.objects.put(name, bytes);
                     }
                 }
-                // Replacing an object with itself must not heal it: a sweep may have deleted what a damaged catalog
-                // lists.
+                // Replacing an object with itself must not heal it:
+                // a sweep may have deleted what a damaged catalog lists.
                 if (wasDamaged && isIntact(name)) {
                     store.objects.remove(name);
                 }

@@ -129,8 +129,8 @@ final class HostedPartition {
         this.hasStreams = StreamTopics.isEnabled(topic.configs());
         this.nodeId = nodeId;
         this.recopying = recopying;
-        // Only committed records are deleted, but removed segments may have held others. The first call recovers the
-        // log.
+        // Only committed records are deleted, but removed segments may have held others.
+        // The first call recovers the log.
         this.highWatermark = new HighWatermark(Math.min(log.logStartOffset(), log.orderedStartOffset()));
         this.leader = new LeaderReplica<>(nodeId, highWatermark, replicaLagMaxMs);
         this.follower = new FollowerReplica(new ReplicaLog(log), highWatermark);
