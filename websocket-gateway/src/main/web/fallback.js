@@ -104,7 +104,8 @@ export class EventSocket {
     let expiresIn;
     try {
       const answer = await this.#ask(LOGIN_PATH, { method: 'HEAD' });
-      if (!answer.ok) return this.close();
+      // Another server, such as that of a bundler, may answer every address with its page.
+      if (!answer.ok || !answer.headers.get('content-type')?.startsWith('text/event-stream')) return this.close();
       expiresIn = answer.headers.get('tailrace-expires-in');
     } catch (failure) {
       return this.close(failure.code);

@@ -27,12 +27,12 @@ function data(partition, offset, mark) {
 }
 
 /** A server whose routes for records are given; WebSockets get 426 until `lets` is set. */
-async function serverThat({ stream, write, open = (port) => connect(`ws://127.0.0.1:${port}/v1/socket`, { WebSocket }) }) {
+async function serverThat({ stream, write, type = 'text/event-stream', open = (port) => connect(`ws://127.0.0.1:${port}/v1/socket`, { WebSocket }) }) {
   const it = { lets: false };
   const server = createServer(async (request, response) => {
     const { pathname, searchParams } = new URL(request.url, 'http://x');
     if (request.headers.upgrade) return response.writeHead(426).end();
-    if (request.method === 'HEAD' || !pathname.endsWith('/records')) return response.end();
+    if (request.method === 'HEAD' || !pathname.endsWith('/records')) return response.setHeader('content-type', type).end();
     if (request.method === 'GET') return stream(response, searchParams, request.headers);
     let body = '';
     for await (const piece of request) body += piece;
@@ -159,6 +159,17 @@ test('a WebSocket that opens and stays silent counts as blocked', async (t) => {
   server.lets = () => {};
   assert.equal((await server.client.subscribe('t').next()).value.value, '0/0');
   server.client.close();
+});
+
+test('a server that answers every address with its page does not count as connected', async (t) => {
+  const server = await serverThat({ type: 'text/html', stream: (response) => response.setHeader('content-type', 'text/html').end('<!doctype html>') });
+  t.after(() => server.client.close());
+  const states = [];
+  await new Promise((resolve) => {
+    server.client.onState((state) => states.push(state) === 2 && resolve());
+    server.client.subscribe('t').next().catch(() => {});
+  });
+  assert.deepEqual(states, ['connecting', 'reconnecting']);
 });
 
 test('the client returns to a WebSocket as soon as one gets through', async () => {
