@@ -39,11 +39,12 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
 
     /** Connects, and offers the preferred sub-protocol before the others. */
     public static Socket open(HttpClient client, URI address, String preferred, String... others) {
+        return open(client.newWebSocketBuilder().subprotocols(preferred, others), address);
+    }
+
+    static Socket open(WebSocket.Builder handshake, URI address) {
         Socket opened = new Socket();
-        opened.socket = client.newWebSocketBuilder()
-                .subprotocols(preferred, others)
-                .buildAsync(address, opened)
-                .join();
+        opened.socket = handshake.buildAsync(address, opened).join();
         return opened;
     }
 

@@ -246,11 +246,11 @@ public final class HttpAuthenticator {
         return reason == null;
     }
 
-    /** Finds the token in the Authorization header or, for pages that cannot set it, in the sub-protocols or a stream's query. */
+    /** Finds the token in the Authorization header or, for pages that cannot set it, in the sub-protocols or a stream's query. A token wins over a password, which a browser adds by itself after a login. */
     private static @Nullable String token(HttpServerRequest request) {
         String header = request.headers().get(HttpHeaders.AUTHORIZATION);
-        if (header != null) {
-            return begins(header, BEARER) ? header.substring(BEARER.length()).strip() : null;
+        if (header != null && begins(header, BEARER)) {
+            return header.substring(BEARER.length()).strip();
         }
         String protocols = request.headers().get(PROTOCOLS);
         if (protocols != null) {

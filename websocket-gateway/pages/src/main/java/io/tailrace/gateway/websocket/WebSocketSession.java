@@ -344,7 +344,9 @@ final class WebSocketSession implements Pulsed, Connection, FrameSocket.Listener
                 turnAway(String.valueOf(bearer.cause().getMessage()));
                 return false;
             }
-            if (!unknown
+            // Nothing is open before the first hello, so its token replaces the login of the handshake, which a browser
+            // adds without the page's consent.
+            if (greeted
                     && shared.authenticator().requiresLogin()
                     && !GroupedPrincipal.isSame(bearer.result().principal(), visitor.principal())) {
                 turnAway("this connection is that of " + visitor.principal() + ", and the token is for "
