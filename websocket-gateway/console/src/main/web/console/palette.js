@@ -23,6 +23,8 @@ export function palette() {
   let found = [];
   let at = 0;
   let turn = 0;
+  let isLoading = false;
+  let isEnterPending = false;
 
   function draw() {
     put(list, found.map(([kind, text, href], i) => h('li', {
@@ -45,6 +47,8 @@ export function palette() {
 
   async function look() {
     const mine = ++turn;
+    isLoading = true;
+    isEnterPending = false;
     const search = input.value.trim();
     const pages = PAGES.filter(([, text]) => text.toLowerCase().includes(search.toLowerCase()));
     let more = [];
@@ -61,7 +65,9 @@ export function palette() {
     more.sort((a, b) => b[1].startsWith(search) - a[1].startsWith(search));
     found = search ? [...more, ...pages] : [...pages, ...more];
     at = 0;
+    isLoading = false;
     draw();
+    if (isEnterPending && dialog.open && found[at]) go(found[at][2]);
   }
 
   input.addEventListener('input', look);
@@ -70,9 +76,10 @@ export function palette() {
       event.preventDefault();
       at = (at + (event.key === 'ArrowDown' ? 1 : found.length - 1)) % Math.max(1, found.length);
       draw();
-    } else if (event.key === 'Enter' && found[at]) {
+    } else if (event.key === 'Enter') {
       event.preventDefault();
-      go(found[at][2]);
+      if (isLoading) isEnterPending = true; // the list still shows an earlier search
+      else if (found[at]) go(found[at][2]);
     }
   });
   dialog.addEventListener('click', (event) => event.target === dialog && dialog.close());

@@ -231,6 +231,28 @@ final class ConsolePagesIT {
     }
 
     @Test
+    void thePaletteAppliesEnterToTheResultsOfWhatWasTyped() {
+        for (boolean hasEarlierResults : List.of(false, true)) {
+            open("/groups");
+            if (hasEarlierResults) {
+                browser.type(Keys.chord(Keys.CONTROL, "k"));
+                browser.until("the first results", () -> browser.count(".palette [role=option]") > 0);
+            }
+            // All of this happens in one task, so no response can arrive before Enter.
+            browser.run(
+                    """
+                    document.body.dispatchEvent(new KeyboardEvent('keydown', { key: 'k', ctrlKey: true, bubbles: true }));
+                    const input = document.querySelector('.palette input');
+                    input.value = 'payments';
+                    input.dispatchEvent(new Event('input'));
+                    input.dispatchEvent(new KeyboardEvent('keydown', { key: 'Enter' }));
+                    """);
+            browser.until("the palette to close", () -> browser.count("dialog.palette") == 0);
+            assertThat((String) browser.run("return location.hash")).startsWith("#/topics/payments");
+        }
+    }
+
+    @Test
     void anAddressBringsBackWhatWasShown() {
         open("/topics");
         browser.find("input[type=search]").sendKeys("ord");
