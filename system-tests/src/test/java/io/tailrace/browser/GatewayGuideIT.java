@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.tailrace.broker.tools.Guide;
+import io.vertx.core.json.JsonObject;
 import java.nio.file.Files;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -15,6 +16,21 @@ import org.junit.jupiter.api.Timeout;
 @Tag("browser")
 final class GatewayGuideIT {
 
+    /** Writes, reads and follows a stream through the proxy, and reads one that the token does not open. */
+    private static final String STREAMS =
+            """
+            (async () => {
+              const token = '%s';
+              const client = (await import('/client.js')).connect('/v1/socket', { token });
+              const draft = client.stream('drafts', 'mira/1');
+              await draft.append([1, 2]);
+              const live = await fetch(`/v1/topics/drafts/streams/mira/1?offset=-1&live=sse&token=${token}`);
+              const events = new TextDecoder().decode((await live.body.getReader().read()).value);
+              const other = await client.stream('drafts', 'zoe/1').read().catch((error) => error.code);
+              return `${(await draft.read()).values} ${events.slice(0, 11)} ${other}`;
+            })().catch(String).then(arguments[0]);
+            """;
+
     @Test
     void leadsFromNothingToAPrivateChatBehindAProxy() throws Exception {
         try (Guide guide = Guide.open("gateway.md")) {
@@ -23,6 +39,7 @@ final class GatewayGuideIT {
             try {
                 guide.follow("## A private chat behind a proxy");
                 chat(guide);
+                guide.follow("## End users");
             } finally {
                 if (Files.exists(guide.dir().resolve("nginx.pid"))) {
                     guide.run("kill $(cat nginx.pid)"); // it has left the shell's processes
@@ -44,6 +61,13 @@ final class GatewayGuideIT {
             zoe.find("input").sendKeys("Hi, Mira\n");
             mira.until("the answer", () -> mira.shows("zoe: Hi, Mira"));
             assertThat(mira.complaints()).as("such as a WebSocket that fails").isEmpty();
+
+            guide.run("tailrace topics create drafts --config durable.streams.enable=true");
+            guide.run("tailrace rules allow backend read write --topic drafts");
+            String token = new JsonObject(guide.run("curl -s -u backend:secret localhost:" + guide.port(8080)
+                            + "/v1/tokens --json '{\"topics\":[\"drafts\"],\"keys\":[\"mira/*\"]}'"))
+                    .getString("token");
+            assertThat(mira.later(STREAMS.formatted(token))).isEqualTo("1,2 event: data not-authorized");
 
             zoe.open(site + "?user=zoe&room=design");
             zoe.until("the reason", () -> zoe.shows("the token"));
