@@ -53,6 +53,22 @@ class LogCleaningTest {
     }
 
     @Test
+    void theSegmentsThatAPassReplacedDoNotExplainARemovedOne() {
+        assertThat(takeIn(claim())).isTrue();
+        Logs.commit(shard);
+        Path directory = log.logDirectory().resolve("t-0");
+        assertThat(disk.delete(directory.resolve("00000000000000000000.log"))).isTrue();
+        disk.syncDirectory(directory);
+
+        disk = disk.afterCrash(new Random(1));
+        open();
+
+        log = shard.partition(PARTITION).orElseThrow();
+        assertThat(log.logStartOffset()).isPositive();
+        assertThat(log.orderedStartOffset()).isZero();
+    }
+
+    @Test
     void aTopicThatIsNotCompactedIsLeftAlone() {
         log.updateConfig(Logs.SMALL);
 

@@ -80,6 +80,20 @@ class LostStartTest {
     }
 
     @Test
+    void truncatedSegmentsDoNotExplainRemovedOnes() {
+        restart(false);
+        log.truncateTo(1);
+        for (int i = 1; i < 5; i++) {
+            Logs.append(log, Batches.of(100 * i, "v"));
+            Logs.commit(shard);
+        }
+
+        restart(true, "00000000000000000000.log", "00000000000000000001.log");
+
+        assertThat(log.orderedStartOffset()).isZero();
+    }
+
+    @Test
     void remembersRemovedSegmentsInAnotherLogDirectory() {
         Path other = Path.of("/other");
         shard.close();

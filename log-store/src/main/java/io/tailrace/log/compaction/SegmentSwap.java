@@ -78,7 +78,7 @@ public final class SegmentSwap {
         List<Path> retired = new ArrayList<>();
         for (long old : replaced) {
             for (String suffix : SegmentFiles.SUFFIXES) {
-                move(disk, directory, old, suffix, suffix + SegmentFiles.DELETED)
+                move(disk, directory, old, suffix, suffix + SegmentFiles.REPLACED)
                         .ifPresent(retired::add);
             }
             if (old != baseOffset) {

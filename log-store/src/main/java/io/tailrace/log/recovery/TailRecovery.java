@@ -163,7 +163,7 @@ final class TailRecovery {
             String name = SegmentFiles.name(baseOffset, suffix);
             if (listing.has(name)) {
                 Path file = listing.directory().resolve(name);
-                Path target = file.resolveSibling(name + SegmentFiles.DELETED);
+                Path target = file.resolveSibling(name + SegmentFiles.REPLACED);
                 resources.disk().rename(file, target);
                 retired.accept(target);
             }

@@ -21,6 +21,11 @@ public final class SegmentFiles {
 
     /** The suffix of a file that is scheduled for deletion. */
     public static final String DELETED = ".deleted";
+    /**
+     * Like {@link #DELETED}, for a segment that was compacted or cut off the end. Recovery must not take it for a sign
+     * that the log's start has moved.
+     */
+    public static final String REPLACED = ".replaced" + DELETED;
     /** The suffix of a segment that the cleaner is writing. Recovery deletes it. */
     public static final String CLEANED = ".cleaned";
     /** The suffix of a complete cleaned segment. It replaces the segments that it covers, even after a crash. */

@@ -317,7 +317,7 @@ public final class Segments {
         }
         sealedBytes = UNKNOWN;
         while (active().baseOffset() >= offset) {
-            retire(segments.removeLast());
+            retire(segments.removeLast(), SegmentFiles.REPLACED);
         }
         Segment last = active();
         unsynced.file(last.log(), false);
@@ -327,7 +327,7 @@ public final class Segments {
     /** Removes all segments and starts an empty one at {@code offset}. */
     public void restartAt(long offset) {
         sealedBytes = UNKNOWN;
-        segments.forEach(this::retire);
+        segments.forEach(it -> retire(it, SegmentFiles.DELETED));
         segments.clear();
         segments.add(Segment.create(resources, directory, offset));
     }
@@ -341,7 +341,7 @@ public final class Segments {
         // Make sure that the new first segment has a file. After a crash, its name may be the only record of the log
         // start offset.
         segments.get(count).createFile();
-        segments.subList(0, count).forEach(this::retire);
+        segments.subList(0, count).forEach(it -> retire(it, SegmentFiles.DELETED));
         segments.subList(0, count).clear();
     }
 
@@ -489,7 +489,7 @@ public final class Segments {
     public void backTo(Mark mark) {
         sealedBytes = UNKNOWN;
         while (!active().equals(mark.active())) {
-            retire(segments.removeLast());
+            retire(segments.removeLast(), SegmentFiles.REPLACED);
         }
         if (mark.active().exists()) {
             mark.active().log().use().truncate(mark.sizeBytes());
@@ -538,19 +538,19 @@ public final class Segments {
         segment.close();
     }
 
-    private void retire(Segment segment) {
+    private void retire(Segment segment, String suffix) {
         detach(segment);
-        boolean any = retire(segment.log().path());
-        any |= retire(segment.offsets().file().handle().path());
-        any |= retire(segment.times().file().handle().path());
-        any |= retire(segment.aborted().handle().path());
+        boolean any = retire(segment.log().path(), suffix);
+        any |= retire(segment.offsets().file().handle().path(), suffix);
+        any |= retire(segment.times().file().handle().path(), suffix);
+        any |= retire(segment.aborted().handle().path(), suffix);
         if (any) {
             unsynced.directory();
         }
     }
 
-    private boolean retire(Path file) {
-        Path target = file.resolveSibling(file.getFileName() + SegmentFiles.DELETED);
+    private boolean retire(Path file, String suffix) {
+        Path target = file.resolveSibling(file.getFileName() + suffix);
         try {
             resources.disk().rename(file, target);
         } catch (StorageException e) {
