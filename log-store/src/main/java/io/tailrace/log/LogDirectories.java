@@ -173,6 +173,14 @@ public final class LogDirectories {
                 .toList();
     }
 
+    /** Returns the partitions that a checkpoint lists, and that no log directory has. */
+    public Set<TopicPartition> missing() {
+        Set<TopicPartition> missing = new LinkedHashSet<>();
+        listings.forEach(listing -> missing.addAll(listing.missing));
+        listings.forEach(listing -> listing.partitions.forEach(found -> missing.remove(found.partition())));
+        return missing;
+    }
+
     /** Returns true if the file system of any log directory takes names that differ only in case for the same. */
     public boolean ignoresCase() {
         return listings.stream()

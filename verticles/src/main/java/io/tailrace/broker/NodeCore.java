@@ -151,6 +151,8 @@ public final class NodeCore {
         StorageConfig storage = config.storage();
         return List.of(
                 tiering.downloads(),
+                // It comes first, because the next checkpoint no longer lists a missing log.
+                Component.starting("missing logs", () -> metadata.checkLogs(vertx, directories.missing())),
                 storage(),
                 Component.starting("registration", () -> metadata.register(vertx)),
                 Component.verticles("replication", vertx, this::startReplication),

@@ -32,13 +32,19 @@ import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The metadata of the cluster on this node, as this node's configuration wants it. */
 final class NodeMetadata {
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeMetadata.class);
 
     private static final long REGISTRATION_TIMEOUT_MS = 60_000;
     private static final long QUORUM_TIMEOUT_MS = 3_000;
@@ -126,6 +132,24 @@ final class NodeMetadata {
     /** The controller is to hear how large the logs of this node are; before {@link #register}. */
     void reportLoad(Bus bus) {
         plane.reportLoad(bus, config.storage().minFreeBytes());
+    }
+
+    /** Revokes a clean stop if logs were removed since. The node would otherwise stay in sync, or lead, with empty ones. */
+    Future<?> checkLogs(Vertx vertx, Set<TopicPartition> missing) {
+        if (missing.isEmpty()) {
+            return Future.succeededFuture();
+        }
+        Path dir = config.metadata().dir();
+        return vertx.executeBlocking(() -> {
+            if (CleanShutdown.read(dir, directoryIds) >= 0) {
+                LOG.warn(
+                        "{}: the log was removed ({} in all); the node starts as it does after a crash",
+                        missing.iterator().next(),
+                        missing.size());
+                CleanShutdown.forget(dir);
+            }
+            return null;
+        });
     }
 
     /** Makes this node known, with the addresses that clients reach it by; done when it may lead. */
