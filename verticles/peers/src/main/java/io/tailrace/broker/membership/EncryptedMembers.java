@@ -2,7 +2,6 @@
 package io.tailrace.broker.membership;
 
 import com.hazelcast.instance.EndpointQualifier;
-import com.hazelcast.instance.impl.DefaultNodeContext;
 import com.hazelcast.instance.impl.DefaultNodeExtension;
 import com.hazelcast.instance.impl.Node;
 import com.hazelcast.instance.impl.NodeExtension;
@@ -25,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Puts a {@link MemberTlsTunnel} between the socket and Hazelcast's own protocol, so that only bytes from nodes reach Hazelcast. */
-final class EncryptedMembers extends DefaultNodeContext {
+final class EncryptedMembers extends MemberContext {
 
     private static final Logger LOG = LoggerFactory.getLogger(EncryptedMembers.class);
 

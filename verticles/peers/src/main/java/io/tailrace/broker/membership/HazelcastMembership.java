@@ -84,10 +84,8 @@ public final class HazelcastMembership {
 
     /** Joins the other members, or starts alone if there are none. Blocks for several seconds. */
     public static HazelcastInstance join(Config config, NodeTls tls, OlderNodes older) {
-        return tls.isOn()
-                ? HazelcastInstanceFactory.newHazelcastInstance(
-                        config, config.getInstanceName(), new EncryptedMembers(tls, older))
-                : HazelcastInstanceFactory.newHazelcastInstance(config);
+        MemberContext context = tls.isOn() ? new EncryptedMembers(tls, older) : new MemberContext();
+        return HazelcastInstanceFactory.newHazelcastInstance(config, config.getInstanceName(), context);
     }
 
     private static void properties(MembershipConfig membership, Config config) {

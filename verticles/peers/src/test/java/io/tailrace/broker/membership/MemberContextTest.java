@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.membership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.hazelcast.config.Config;
+import com.hazelcast.core.HazelcastInstance;
+import com.hazelcast.instance.impl.HazelcastInstanceFactory;
+import com.hazelcast.instance.impl.HazelcastInstanceProxy;
+import com.hazelcast.instance.impl.Node;
+import com.hazelcast.internal.cluster.impl.AbstractJoiner;
+import io.tailrace.support.FreePorts;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class MemberContextTest {
+
+    @Test
+    void aMemberThatHasJoinedKnowsItsMaster() {
+        int port = FreePorts.one();
+        Config config = HazelcastMembership.configure(
+                new MembershipConfig(1, "joined", "127.0.0.1", "127.0.0.1", port, List.of("127.0.0.1:" + port)),
+                lost -> {});
+        HazelcastInstance member =
+                HazelcastInstanceFactory.newHazelcastInstance(config, config.getInstanceName(), new MemberContext());
+        try {
+            Node node = ((HazelcastInstanceProxy) member).getOriginal().node;
+            node.getClusterService().setMasterAddressToJoin(null);
+            assertThat(node.getMasterAddress())
+                    .as("once Hazelcast keeps the address, MemberContext can be removed")
+                    .isNull();
+
+            ((AbstractJoiner) node.getJoiner()).doJoin();
+
+            assertThat(node.getMasterAddress()).isEqualTo(node.getThisAddress());
+        } finally {
+            member.shutdown();
+        }
+    }
+}
