@@ -173,12 +173,20 @@ public final class LogDirectories {
                 .toList();
     }
 
-    /** Returns the partitions that a checkpoint lists, and that no log directory has. */
-    public Set<TopicPartition> missing() {
-        Set<TopicPartition> missing = new LinkedHashSet<>();
-        listings.forEach(listing -> missing.addAll(listing.missing));
-        listings.forEach(listing -> listing.partitions.forEach(found -> missing.remove(found.partition())));
-        return missing;
+    /** Returns the partitions that have a checkpoint entry but no directory, or the reverse. A clean stop leaves none. */
+    public Set<TopicPartition> unmatched() {
+        Set<TopicPartition> unmatched = new LinkedHashSet<>();
+        listings.forEach(listing -> unmatched.addAll(listing.missing));
+        for (Listing listing : listings) {
+            for (Found found : listing.partitions) {
+                if (found.entry() == null) {
+                    unmatched.add(found.partition());
+                } else {
+                    unmatched.remove(found.partition());
+                }
+            }
+        }
+        return unmatched;
     }
 
     /** Returns true if the file system of any log directory takes names that differ only in case for the same. */

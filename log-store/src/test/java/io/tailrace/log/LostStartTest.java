@@ -138,6 +138,16 @@ class LostStartTest {
         assertThat(log.orderedStartOffset()).isZero();
     }
 
+    @Test
+    void noticesThatTheCheckpointOfACleanStopWasRemoved() {
+        shard.close();
+        assertThat(LogDirectories.open(disk, List.of(DATA)).unmatched()).isEmpty();
+
+        assertThat(disk.delete(DATA.resolve("shard-0.checkpoint"))).isTrue();
+
+        assertThat(LogDirectories.open(disk, List.of(DATA)).unmatched()).containsExactly(PARTITION);
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void retentionLosesNothingEvenIfNoCheckpointHasItsStart(boolean crashes) {

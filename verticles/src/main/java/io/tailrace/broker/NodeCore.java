@@ -151,8 +151,8 @@ public final class NodeCore {
         StorageConfig storage = config.storage();
         return List.of(
                 tiering.downloads(),
-                // It comes first, because the next checkpoint no longer lists a missing log.
-                Component.starting("missing logs", () -> metadata.checkLogs(vertx, directories.missing())),
+                // It comes first, because the next checkpoint removes the evidence.
+                Component.starting("check of the logs", () -> metadata.checkLogs(vertx, directories.unmatched())),
                 storage(),
                 Component.starting("registration", () -> metadata.register(vertx)),
                 Component.verticles("replication", vertx, this::startReplication),

@@ -134,18 +134,21 @@ final class NodeMetadata {
         plane.reportLoad(bus, config.storage().minFreeBytes());
     }
 
-    /** Revokes a clean stop if logs were removed since. The node would otherwise stay in sync, or lead, with empty ones. */
-    Future<?> checkLogs(Vertx vertx, Set<TopicPartition> missing) {
-        if (missing.isEmpty()) {
+    /**
+     * Revokes a clean stop if logs or checkpoints were removed since. The node would otherwise stay in sync, or lead,
+     * with a log that is empty, or that recovery has cut at a damaged batch.
+     */
+    Future<?> checkLogs(Vertx vertx, Set<TopicPartition> unmatched) {
+        if (unmatched.isEmpty()) {
             return Future.succeededFuture();
         }
         Path dir = config.metadata().dir();
         return vertx.executeBlocking(() -> {
             if (CleanShutdown.read(dir, directoryIds) >= 0) {
                 LOG.warn(
-                        "{}: the log was removed ({} in all); the node starts as it does after a crash",
-                        missing.iterator().next(),
-                        missing.size());
+                        "{}: the log or its checkpoint was removed ({} in all); the node starts as it does after a crash",
+                        unmatched.iterator().next(),
+                        unmatched.size());
                 CleanShutdown.forget(dir);
             }
             return null;

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class CleaningClaim {
 
     private final AtomicBoolean isVoid = new AtomicBoolean();
-    private volatile boolean hasFailed;
+    private final AtomicBoolean hasFailed = new AtomicBoolean();
 
     /** Returns true if the claim was revoked, which is permanent. */
     public boolean isVoid() {
@@ -29,10 +29,10 @@ public final class CleaningClaim {
 
     /** Records that the pass has failed, and would fail again. The log issues no other claim until it revokes this one. */
     public void fail() {
-        hasFailed = true;
+        hasFailed.set(true);
     }
 
     public boolean hasFailed() {
-        return hasFailed;
+        return hasFailed.get();
     }
 }
