@@ -61,6 +61,7 @@ final class FailureReports {
         }
         holes.searchUntiered(partitions.all());
         List<FailedReplica> failed = new ArrayList<>();
+        List<FailedReplica> withoutLog = new ArrayList<>();
         Set<TopicPartition> corruptNow = new HashSet<>();
         for (PartitionLog log : partitions.shardLog().partitions()) {
             if (!log.isOnline()) { // keep this loop cheap: there may be tens of thousands of logs
@@ -83,7 +84,7 @@ final class FailureReports {
                 corruptNow.add(hosted.key().topicPartition());
                 add(failed, hosted.key(), true, true, partitions);
             } else if (hosted.isEligibleWithoutLog()) {
-                add(failed, hosted.key(), true, false, partitions);
+                add(withoutLog, hosted.key(), true, false, partitions);
             } else if (!hosted.log().hasRoomForCopies(nowMs) && partitions.isInSyncWithOthers(hosted.key())) {
                 // Report a replica whose disk is too full to replicate, so that it leaves the ISR and producers do not
                 // wait for it. The only in-sync replica of a partition is not reported.
@@ -104,13 +105,20 @@ final class FailureReports {
             }
         }
         corrupt = corruptNow;
-        if (failed.isEmpty()) {
-            return;
+        if (!failed.isEmpty()) {
+            LOG.warn(
+                    "{} replicas on this node have failed or have no room; the controller is asked to rely on others",
+                    failed.size());
         }
+        // These are no failures: after a restore, the partitions without records have no log either.
+        withoutLog.stream().limit(MAX_REPLICAS - failed.size()).forEach(failed::add);
+        if (!failed.isEmpty()) {
+            report(brokerEpoch, failed);
+        }
+    }
+
+    private void report(long brokerEpoch, List<FailedReplica> failed) {
         inFlight = true;
-        LOG.warn(
-                "{} replicas on this node have failed or have no room; the controller is asked to rely on others",
-                failed.size());
         controller
                 .submit(new ReportFailedReplicas(nodeId, brokerEpoch, failed), TIMEOUT_MS)
                 .onComplete(done -> shard.runOnContext(answered -> {
