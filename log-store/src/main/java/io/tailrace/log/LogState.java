@@ -505,12 +505,9 @@ final class LogState {
     /** Runs work that may be skipped while the disk is full. Returns true if it succeeded. */
     private boolean tryHousekeeping(Runnable work) {
         try {
-            work.run();
-            return true;
+            return ifSpace(work);
         } catch (StorageException e) {
-            if (e.kind() != Kind.NO_SPACE) {
-                fail(e);
-            }
+            fail(e);
             return false;
         }
     }

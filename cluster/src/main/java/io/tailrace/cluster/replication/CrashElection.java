@@ -311,7 +311,10 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
         return effects;
     }
 
-    /** Returns true if every follower would have to empty its log, although one should have all committed records. */
+    /**
+     * Returns true if this incomplete log must not lead: another replica should have all committed records, and no
+     * follower could continue from this log without first deleting its own.
+     */
     private boolean needsCompleteReplica() {
         return !complete.isEmpty() && comparisons.values().stream().noneMatch(Comparison::canCatchUp);
     }

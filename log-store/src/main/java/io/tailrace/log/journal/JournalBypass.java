@@ -11,7 +11,7 @@ package io.tailrace.log.journal;
  */
 public final class JournalBypass {
 
-    /** The bypass is switched once that would have saved the size of a journal file divided by this. */
+    /** The bypass is switched on or off once {@link #missedSaving} reaches a journal file's size divided by this. */
     private static final int SAVING_DIVISOR = 4;
 
     /** The minimum number of syncs before the bypass is switched on or off again. */

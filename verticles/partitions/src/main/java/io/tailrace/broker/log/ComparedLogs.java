@@ -89,7 +89,7 @@ final class ComparedLogs {
         }
     }
 
-    /** Returns true if an offset lies above all lost records, and belongs to this epoch. */
+    /** Returns true if the intact part of the log has a record at this offset, written in this leader epoch. */
     static boolean hasRecord(HostedPartition partition, long offset, int epoch) {
         return offset >= partition.intactFrom() && epoch >= 0 && partition.log().epochAt(offset) == epoch;
     }

@@ -191,7 +191,7 @@ final class HostedPartition {
                                 && follower.leaderLogStart() <= known.endOffset()));
     }
 
-    /** Returns the offset from which the log is not known to lack records. */
+    /** Returns the end of the last known hole, or the log start offset if that is higher. */
     long intactFrom() {
         return Math.max(holeEnd, log.logStartOffset());
     }
