@@ -274,6 +274,11 @@ public final class PartitionLog {
         }
     }
 
+    /** Loads the log unless it was loaded before. The first load finds removed segments, and may move the start. */
+    public void ensureLoadedOnce() {
+        epochs();
+    }
+
     /** Returns the latest leader epoch known to this log, or -1. */
     public int latestEpoch() {
         return epochs().latestEpoch();

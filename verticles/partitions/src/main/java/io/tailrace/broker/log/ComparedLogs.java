@@ -75,7 +75,7 @@ final class ComparedLogs {
     static CompareLogs.Result compare(HostedPartition partition, CompareLogs.Part leader) {
         PartitionLog log = partition.log();
         try {
-            log.latestEpoch(); // the first load finds removed segments
+            log.ensureLoadedOnce();
             long end = log.durableEndOffset();
             boolean hasRecords = leader.lastOffset() < leader.endOffset();
             boolean continues = partition.lacksRecords() && hasRecords

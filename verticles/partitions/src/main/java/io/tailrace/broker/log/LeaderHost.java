@@ -175,7 +175,7 @@ final class LeaderHost {
         AppendOrigin origin = origin(request);
         AppendResult result;
         try {
-            partition.log().latestEpoch(); // the first load finds removed segments
+            partition.log().ensureLoadedOnce();
             if (partition.mustYield()) {
                 // The producers' state may lack the removed batches, so a retry would not be recognized.
                 refuse(ticket, Append.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER), nowMs);

@@ -220,7 +220,7 @@ final class LogComparisons {
     private static CompareLogs.@Nullable Part describe(Election election) {
         PartitionLog log = election.partition.log();
         try {
-            log.latestEpoch(); // the first load may move the start
+            log.ensureLoadedOnce();
             long last = Math.max(log.logStartOffset(), log.logEndOffset() - 1);
             return new CompareLogs.Part(
                     election.partition.key(),
