@@ -65,6 +65,19 @@ class RollSnapshotTest {
     }
 
     @Test
+    void aSnapshotAboveTheRecoveryPointStillTellsOfDeletedBatches() {
+        sync(shard, roll());
+        long rolledAt = log.logEndOffset() - 1;
+
+        assertThat(log.deleteOldSegments(new LogConfig.RetentionConfig(true, -1, 0), 0, rolledAt))
+                .isOne();
+        append(log, Batches.of(0, "after the checkpoint"));
+        commit(shard);
+
+        assertRetryIsDetectedAfterPowerCuts();
+    }
+
+    @Test
     void unsyncedSnapshotsDoNotDisplaceADurableOne() {
         sync(shard, roll());
         sync(shard, shard.backgroundTicket());

@@ -3,6 +3,7 @@ package io.tailrace.log.recovery;
 
 import io.tailrace.log.producer.CompletedTransaction;
 import io.tailrace.log.producer.CorruptSnapshotException;
+import io.tailrace.log.producer.ProducerDescription;
 import io.tailrace.log.producer.ProducerLimits;
 import io.tailrace.log.producer.ProducerSnapshot;
 import io.tailrace.log.producer.ProducerStates;
@@ -138,36 +139,62 @@ record ProducerLoader(ShardResources resources, SegmentListing listing, Producer
         long[] offsets = listing.offsets(SegmentFiles.PRODUCER_SNAPSHOT);
         for (int i = offsets.length - 1; i >= 0; i--) {
             long offset = offsets[i];
-            Path file = listing.directory().resolve(SegmentFiles.name(offset, SegmentFiles.PRODUCER_SNAPSHOT));
             if (offset > segments.endOffset()) {
                 // This producer snapshot lies beyond the log's end, so it describes batches that a crash or truncation
                 // has removed. Delete it, because new batches will reuse those offsets.
-                resources.disk().delete(file);
+                resources.disk().delete(file(offset));
                 segments.unsynced().directory();
-                continue;
-            }
-            if (offset > atMost) {
-                continue;
-            }
-            Optional<byte[]> content = DurableFile.read(resources.disk(), file);
-            try {
-                if (content.isPresent()) {
-                    producers.load(
-                            ProducerSnapshot.decode(ByteBuffer.wrap(content.get())),
-                            offset,
-                            forgottenUpTo,
-                            new long[] {resources.disk().modifiedMs(file)},
-                            nowMs);
+            } else if (offset <= atMost) {
+                Optional<List<ProducerDescription>> entries = read(offset);
+                if (entries.isPresent()) {
+                    producers.load(entries.get(), offset, forgottenUpTo, writeTime(offset), nowMs);
                     return offset;
                 }
-            } catch (CorruptSnapshotException e) {
-                resources
-                        .disk()
-                        .delete(file); // the loop falls back to an older snapshot, or to replaying the whole log
             }
         }
         long start = Math.max(logStartOffset, segments.first().baseOffset());
         producers.reset(start);
+        if (start > 0) {
+            restoreDeletedBatches(producers, start, atMost, forgottenUpTo);
+        }
         return start;
+    }
+
+    /**
+     * Loads the batches below the log's start from the first snapshot above {@code atMost}. A replay cannot find them, and
+     * their producers may still retry them. The rest of that snapshot is not trusted.
+     */
+    private void restoreDeletedBatches(ProducerStates producers, long start, long atMost, long forgottenUpTo) {
+        for (long offset : listing.offsets(SegmentFiles.PRODUCER_SNAPSHOT)) {
+            Optional<List<ProducerDescription>> entries = offset > atMost ? read(offset) : Optional.empty();
+            if (entries.isPresent()) {
+                List<ProducerDescription> deleted = entries.get().stream()
+                        .filter(entry -> entry.lastOffset() >= 0 && entry.lastOffset() < start)
+                        .toList();
+                producers.load(deleted, start, forgottenUpTo, writeTime(offset), nowMs);
+                return;
+            }
+        }
+    }
+
+    /** Returns the entries of a snapshot, unless it is missing or damaged. Deletes a damaged one. */
+    private Optional<List<ProducerDescription>> read(long offset) {
+        Optional<byte[]> content = DurableFile.read(resources.disk(), file(offset));
+        try {
+            return content.isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(ProducerSnapshot.decode(ByteBuffer.wrap(content.get())));
+        } catch (CorruptSnapshotException e) {
+            resources.disk().delete(file(offset));
+            return Optional.empty();
+        }
+    }
+
+    private long[] writeTime(long offset) {
+        return new long[] {resources.disk().modifiedMs(file(offset))};
+    }
+
+    private Path file(long offset) {
+        return listing.directory().resolve(SegmentFiles.name(offset, SegmentFiles.PRODUCER_SNAPSHOT));
     }
 }
