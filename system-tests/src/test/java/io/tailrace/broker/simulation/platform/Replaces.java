@@ -8,7 +8,8 @@ import java.lang.annotation.Target;
 
 /**
  * Marks a public static method that {@link RewritingLoader} calls in place of another one. It has the name and the
- * parameters of the replaced method, preceded by the receiver unless that method is static.
+ * parameters of the replaced method, preceded by the receiver unless that method is static. It may return an
+ * interface of the replaced method's result, if all callers use only that.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)

@@ -38,8 +38,8 @@ public final class RewritingLoader extends ClassLoader {
             "java/util/concurrent/ScheduledThreadPoolExecutor", Type.getInternalName(BlockingTasks.Pool.class),
             "java/security/SecureRandom", Type.getInternalName(StandIns.SeededRandom.class));
 
-    /** @param descriptor includes the receiver */
-    private record Call(String caller, String owner, String name, String descriptor) {}
+    /** @param parameters includes the receiver */
+    private record Call(String caller, String owner, String name, String parameters) {}
 
     /** @param callee as {@link Alters#value} */
     private record Alteration(String caller, String callee, boolean lastArgument) {}
@@ -47,8 +47,7 @@ public final class RewritingLoader extends ClassLoader {
     private final Set<String> shared;
     private final Map<Alteration, Method> alterations = new HashMap<>();
 
-    /** The class that has the replacement for each call. */
-    private final Map<Call, String> replacements = new HashMap<>();
+    private final Map<Call, Handle> replacements = new HashMap<>();
 
     /**
      * @param shared the classes that the caller and the simulation exchange
@@ -81,10 +80,13 @@ public final class RewritingLoader extends ClassLoader {
 
     private void addReplacement(Method method) {
         Replaces replaces = method.getAnnotation(Replaces.class);
+        String hooks = Type.getInternalName(method.getDeclaringClass());
+        Handle handle =
+                new Handle(Opcodes.H_INVOKESTATIC, hooks, method.getName(), Type.getMethodDescriptor(method), false);
+        String parameters = withoutResult(handle.getDesc());
         for (String caller : replaces.in()) {
-            Call call = new Call(
-                    caller, Type.getInternalName(replaces.value()), method.getName(), Type.getMethodDescriptor(method));
-            if (replacements.put(call, Type.getInternalName(method.getDeclaringClass())) != null) {
+            Call call = new Call(caller, Type.getInternalName(replaces.value()), method.getName(), parameters);
+            if (replacements.put(call, handle) != null) {
                 throw new IllegalArgumentException(call + " is replaced twice");
             }
         }
@@ -138,6 +140,10 @@ public final class RewritingLoader extends ClassLoader {
 
     private static String withoutPackage(String internalName) {
         return internalName.substring(internalName.lastIndexOf('/') + 1);
+    }
+
+    private static String withoutResult(String descriptor) {
+        return descriptor.substring(0, descriptor.indexOf(')') + 1);
     }
 
     private final class Redirects extends MethodVisitor {
@@ -209,10 +215,11 @@ public final class RewritingLoader extends ClassLoader {
         /** Returns the method's replacement, or null if it has none. */
         private Handle replacement(boolean isStatic, String owner, String name, String descriptor) {
             String withReceiver = isStatic ? descriptor : "(L" + owner + ';' + descriptor.substring(1);
+            String parameters = withoutResult(withReceiver);
             for (String caller : callers) {
-                String hooks = replacements.get(new Call(caller, owner, name, withReceiver));
-                if (hooks != null) {
-                    return new Handle(Opcodes.H_INVOKESTATIC, hooks, name, withReceiver, false);
+                Handle replacement = replacements.get(new Call(caller, owner, name, parameters));
+                if (replacement != null) {
+                    return replacement;
                 }
             }
             return null;

@@ -25,12 +25,17 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.stream.Collector;
+import java.util.stream.Collectors;
 import javax.crypto.SecretKey;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
@@ -184,6 +189,23 @@ public final class StandIns {
         public void nextBytes(byte[] bytes) {
             Scheduler.active().noise().nextBytes(bytes);
         }
+    }
+
+    // The JDK's own hash tables iterate in the order of identity hashes, such as those of lambdas and enums.
+
+    @Replaces(ConcurrentHashMap.class)
+    public static <E> Set<E> newKeySet() {
+        return new CopyOnWriteArraySet<>();
+    }
+
+    @Replaces(Collectors.class)
+    public static <E> Collector<E, ?, Set<E>> toSet() {
+        return Collectors.toCollection(LinkedHashSet::new);
+    }
+
+    @Replaces(Collectors.class)
+    public static <E, K> Collector<E, ?, Map<K, List<E>>> groupingBy(Function<? super E, ? extends K> classifier) {
+        return Collectors.groupingBy(classifier, LinkedHashMap::new, Collectors.toList());
     }
 
     // The JDK's immutable sets and maps iterate in an order that changes with each JVM.
