@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.ToIntBiFunction;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -53,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  * </table>
  *
  * <p>Any other log on disk is left alone: an image that lost a topic must not cost its data as well. That includes a
- * log whose name is not that of the topic with its id, such as an operator's copy.
+ * log whose name is not that of the topic with its id, such as an operator's copy, and a log whose id is damaged.
  */
 public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
 
@@ -412,22 +413,36 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
             if (!mayCreate || brokerEpoch() < 0) {
                 return;
             }
-            if (there != null && image.topicNames().containsKey(there)) {
-                effects.add(new RoleEffect.SetAside(new TopicIdPartition(there, partition.topicPartition())));
-            } else if (there != null) {
-                deleteReplaced(new TopicIdPartition(there, partition.topicPartition()), effects);
+            if (there != null) {
+                freeName(new TopicIdPartition(there, partition.topicPartition()), topic, effects);
             }
         }
         effects.add(new RoleEffect.Open(partition, topic, corruptDeleted.contains(partition)));
     }
 
-    private static void deleteReplaced(TopicIdPartition old, List<RoleEffect> effects) {
+    private void freeName(TopicIdPartition old, TopicImage topic, List<RoleEffect> effects) {
         boolean isDeleted = effects.stream()
                 .anyMatch(effect -> effect instanceof RoleEffect.Delete
                         && effect.partition().equals(old));
         if (!isDeleted) {
-            effects.add(new RoleEffect.Delete(old, Reason.REPLACED));
+            effects.add(
+                    image.topicNames().containsKey(old.topicId()) || isDamagedId(old.topicId(), topic.id())
+                            ? new RoleEffect.SetAside(old)
+                            : new RoleEffect.Delete(old, Reason.REPLACED));
         }
+    }
+
+    /**
+     * Returns true if two ids differ in one character. A log's id file has no checksum, and the random id of an earlier
+     * topic is never so close.
+     */
+    private static boolean isDamagedId(Uuid stored, Uuid expected) {
+        String left = stored.toString();
+        String right = expected.toString();
+        return IntStream.range(0, left.length())
+                        .filter(i -> left.charAt(i) != right.charAt(i))
+                        .count()
+                == 1;
     }
 
     private void onOpened(TopicIdPartition partition, List<RoleEffect> effects) {

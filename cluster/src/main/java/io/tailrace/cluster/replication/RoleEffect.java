@@ -42,7 +42,7 @@ public sealed interface RoleEffect {
     /** Delete the partition's log. Ignored if there is none, or if it has another topic id. */
     record Delete(TopicIdPartition partition, Reason reason) implements RoleEffect {}
 
-    /** Free the name of a log that has the id of a topic with another name, and keep its records for an operator. */
+    /** Free the name of a log whose id is damaged or that of a topic with another name, and keep its records for an operator. */
     record SetAside(TopicIdPartition partition) implements RoleEffect {}
 
     /** Why a log is deleted. */

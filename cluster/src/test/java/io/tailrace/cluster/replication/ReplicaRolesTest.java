@@ -15,6 +15,7 @@ import io.tailrace.cluster.replication.RoleEffect.Lead;
 import io.tailrace.cluster.replication.RoleEffect.LeadOn;
 import io.tailrace.cluster.replication.RoleEffect.Open;
 import io.tailrace.cluster.replication.RoleEffect.Reason;
+import io.tailrace.cluster.replication.RoleEffect.SetAside;
 import io.tailrace.cluster.replication.RoleEffect.StandBy;
 import io.tailrace.cluster.replication.RoleEffect.Update;
 import io.tailrace.cluster.replication.RoleEvent.ImageChanged;
@@ -47,7 +48,7 @@ class ReplicaRolesTest {
     private static final Uuid EARLIER_START = new Uuid(1, 1);
     private static final TopicPartition NAME = new TopicPartition("t", 0);
     private static final TopicIdPartition T = new TopicIdPartition(new Uuid(9, 1), NAME);
-    private static final TopicIdPartition NEXT_T = new TopicIdPartition(new Uuid(9, 2), NAME);
+    private static final TopicIdPartition NEXT_T = new TopicIdPartition(new Uuid(10, 2), NAME);
     private static final List<Integer> ALL = List.of(1, 2, 3);
 
     /** What is on the disk of node 1. */
@@ -325,6 +326,15 @@ class ReplicaRolesTest {
         assertThat(stored).containsEntry(NAME, NEXT_T.topicId());
     }
 
+    @Test
+    void setsAsideALogWhoseIdHasAChangedCharacter() {
+        Uuid damaged = Uuid.fromString("C" + T.topicId().toString().substring(1));
+        stored.put(NAME, damaged);
+
+        assertThat(image(partition(2, 0, ALL)))
+                .containsExactly(new SetAside(new TopicIdPartition(damaged, NAME)), open(false), new Follow(T, 2, 0));
+    }
+
     /** The image may be of long before the log. */
     @Test
     void replacesNothingWhileTheMetadataIsReadAgain() {
@@ -438,6 +448,8 @@ class ReplicaRolesTest {
                 assertThat(stored.remove(delete.partition().topicPartition()))
                         .isEqualTo(delete.partition().topicId());
                 corrupt.remove(delete.partition());
+            } else if (effect instanceof SetAside aside) {
+                stored.remove(aside.partition().topicPartition());
             } else if (effect instanceof Open open && isDiskFull) {
                 all.addAll(step(new OpenFailed(open.partition())));
             } else if (effect instanceof Open open) {

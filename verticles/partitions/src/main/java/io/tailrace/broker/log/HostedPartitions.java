@@ -415,7 +415,9 @@ final class HostedPartitions {
             case RoleEffect.Delete it -> delete(it);
             case RoleEffect.SetAside it -> {
                 TopicPartition name = it.partition().topicPartition();
-                LOG.warn("{}: the log has the id of another topic; its directory now ends in -stray", name);
+                LOG.warn(
+                        "{}: the log has the id of another topic, or a damaged one; its directory now ends in -stray",
+                        name);
                 shardLog.setAside(name);
             }
             case RoleEffect.OnOpen it -> {
