@@ -42,6 +42,11 @@ public record BackupState(
         return laggingSinceMs > 0 ? laggingSinceMs : lastPointMs;
     }
 
+    /** Returns the time for a request to verify. No finished pass satisfies it, even after the clock was set back. */
+    long verifyRequestMs(long nowMs) {
+        return Math.max(nowMs, Math.max(lastPointMs, verifiedMs) + 1);
+    }
+
     /** Returns true if a controller has read the store, so that a time of 0 means "none" and not "unknown". */
     boolean isLoaded() {
         return !folder.isEmpty();

@@ -101,8 +101,11 @@ public final class BackupVerticle extends VerticleBase {
         long nowMs = System.currentTimeMillis();
         String now = Long.toString(nowMs);
         return switch (name) {
-            case BackupProtocol.VERIFY ->
-                change(Map.of(BackupSettings.VERIFY_REQUESTED, now), dryRun).map(now);
+            case BackupProtocol.VERIFY -> {
+                String time = Long.toString(status.state().verifyRequestMs(nowMs));
+                yield change(Map.of(BackupSettings.VERIFY_REQUESTED, time), dryRun)
+                        .map(time);
+            }
             case BackupProtocol.CLEAR ->
                 change(Map.of(BackupSettings.CLEARED, now), dryRun).map(now);
             case BackupProtocol.NEW -> {

@@ -64,6 +64,22 @@ final class BackupStatusTest {
     }
 
     @Test
+    void verifiesOnRequestAfterTheClockWasSetBack() {
+        cluster.verify(Integer.MAX_VALUE);
+        next();
+        nowMs -= HOUR_MS;
+
+        long requestedMs = cluster.state.verifyRequestMs(nowMs);
+        cluster.change(Map.of(BackupSettings.VERIFY_REQUESTED, Long.toString(requestedMs)));
+        next();
+        assertThat(cluster.state.verifiedMs()).isPositive().isLessThan(requestedMs);
+
+        cluster.verify(Integer.MAX_VALUE);
+        next();
+        assertThat(cluster.state.verifiedMs()).isGreaterThanOrEqualTo(requestedMs);
+    }
+
+    @Test
     void dismissesAnIncidentAfterTheClockWasSetBack() {
         nowMs += HOUR_MS;
         store.objects.clear();
