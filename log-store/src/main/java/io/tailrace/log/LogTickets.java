@@ -24,6 +24,12 @@ final class LogTickets {
 
     private static final long NO_SNAPSHOT = -1;
 
+    /**
+     * The number of latest epochs that stay in the shard's checkpoint after the log's own file has them. That file has no
+     * checksum, so they correct it when it is read.
+     */
+    private static final int EPOCHS_KEPT = 8;
+
     private final LogState state;
     private final ShardState shard;
     private final LogDirectory logDir;
@@ -31,8 +37,10 @@ final class LogTickets {
     private final SyncState syncs;
     private final Unsynced unsynced = new Unsynced();
     private final List<SharedFile> inBackground = new ArrayList<>(0);
-    /** Leader epochs that are in the shard's checkpoint and not in the log's own file yet. */
+    /** The leader epochs in the shard's checkpoint. They include all that the log's own file lacks. */
     private List<EpochStart> pendingEpochs;
+
+    private boolean isEpochFileCurrent;
 
     /**
      * The pending epochs that the sync in flight writes to the log's own file. They stay pending until it has ended,
@@ -53,6 +61,7 @@ final class LogTickets {
         this.files = state.files();
         this.syncs = state.syncs();
         this.pendingEpochs = known.epochs();
+        this.isEpochFileCurrent = pendingEpochs.isEmpty();
         this.journalFloor = known.journalFloor();
     }
 
@@ -72,6 +81,7 @@ final class LogTickets {
         List<EpochStart> pending = new ArrayList<>(pendingEpochs);
         pending.add(new EpochStart(epoch, startOffset));
         pendingEpochs = List.copyOf(pending);
+        isEpochFileCurrent = false;
         shard.requestCheckpoint(state.partition());
     }
 
@@ -81,6 +91,7 @@ final class LogTickets {
      */
     void epochsRewritten(LeaderEpochs epochs) {
         pendingEpochs = List.copyOf(epochs.entries());
+        isEpochFileCurrent = pendingEpochs.isEmpty();
     }
 
     /**
@@ -100,7 +111,7 @@ final class LogTickets {
             files.addCreation(ticket, logDir);
         }
         // A log that is closing leaves its pending epochs in the shard's checkpoint.
-        boolean writesEpochs = syncs.isSnapshotDue() && writeSnapshot(closing) && !closing && !pendingEpochs.isEmpty();
+        boolean writesEpochs = syncs.isSnapshotDue() && writeSnapshot(closing) && !closing && !isEpochFileCurrent;
         if (writesEpochs) {
             ticket.write(
                     logDir,
@@ -265,7 +276,9 @@ final class LogTickets {
     void synced(SyncTicket.Promise promise, boolean lackedRoom) {
         if (promise.writesEpochs()) {
             if (!lackedRoom && pendingEpochs.equals(epochsInTicket)) {
-                pendingEpochs = List.of();
+                int count = pendingEpochs.size();
+                pendingEpochs = List.copyOf(pendingEpochs.subList(Math.max(0, count - EPOCHS_KEPT), count));
+                isEpochFileCurrent = true;
             }
             epochsInTicket = List.of();
         }

@@ -131,6 +131,27 @@ class CrashRecoveryTest {
         assertThat(log().epochAt(12)).isEqualTo(5);
     }
 
+    @Test
+    void aChangedBitInTheEpochFileChangesNoEpoch() {
+        for (int bit = 0; bit < 8 * "0\n2\n0 0\n5 12\n".length(); bit++) {
+            disk = new SimDisk();
+            open();
+            shard.create(PARTITION, TOPIC_ID, LogConfig.from(Map.of("internal.segment.bytes", "50000")), nowMs);
+            for (int offset = 0; offset < 20; offset++) {
+                appendLarge(offset < 12 ? 0 : 5);
+                Logs.commit(shard);
+            }
+            shard.close();
+
+            disk.flipBit(DIRECTORY.resolve("t-0/leader-epoch-checkpoint"), bit);
+            open();
+
+            assertThat(IntStream.of(0, 11, 12, 19).map(log()::epochAt))
+                    .as("bit %d", bit)
+                    .containsExactly(0, 0, 5, 5);
+        }
+    }
+
     private void appendLarge(int epoch) {
         assertThat(log().append(Batches.of(1, "v".repeat(5_000)), epoch, AppendOrigin.CLIENT, TransactionTerms.NONE, 0))
                 .isInstanceOf(AppendResult.Appended.class);

@@ -16,7 +16,7 @@ import java.util.List;
  * @param journalFloor the sequence up to which journal entries are ignored for this log, or 0
  * @param cleanedEndOffset the exclusive end offset of the compacted part, or 0
  * @param forgottenUpTo see {@link ProducerStates#forgottenUpTo}
- * @param epochs leader epochs that are not in the partition's own file yet
+ * @param epochs the latest leader epochs, including all that the partition's own file lacks
  */
 public record LogCheckpoint(
         long logStartOffset,
