@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiered;
 
+import io.tailrace.broker.bus.BusException;
 import io.tailrace.broker.store.Deadlines;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.RemoteImage;
@@ -193,7 +194,8 @@ public final class TieringStatus {
      * exception.
      */
     synchronized void failed(Operation operation, Object subject, Throwable cause) {
-        if (cause instanceof FolderKeys.KeyChangedException) {
+        // The store is not at fault if a shard stops or the key changes.
+        if (cause instanceof BusException || cause instanceof FolderKeys.KeyChangedException) {
             LOG.debug("{}: {}", subject, cause.getMessage());
             return;
         }
