@@ -104,6 +104,11 @@ final class NodeMetadata {
         return plane.inTouch();
     }
 
+    /** See {@link ControlPlane#isUpToDate}. */
+    boolean isUpToDate() {
+        return plane.isUpToDate();
+    }
+
     /** See {@link ControlPlane#silenceMs}. */
     long controllerSilenceMs() {
         return plane.silenceMs();

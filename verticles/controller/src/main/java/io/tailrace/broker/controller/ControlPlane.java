@@ -253,6 +253,18 @@ public final class ControlPlane {
                         && (image.controllerId() != config.nodeId() || hearsMajority());
     }
 
+    /**
+     * Returns true if this node is {@linkplain #inTouch in touch}, and has had the time to learn what it missed in an
+     * outage. After a pause, a heartbeat can be accepted before the new metadata arrives. Thread-safe.
+     */
+    public boolean isUpToDate() {
+        Heartbeat beating = heartbeat;
+        return inTouch()
+                && (beating == null
+                        || images.image().brokers().size() <= 1
+                        || !beating.hasResumedWithin(config.liveness().suspicionMs()));
+    }
+
     /** Returns the age of the last heartbeat that a controller accepted, or 0 on a single node. Thread-safe. */
     public long silenceMs() {
         Heartbeat beating = heartbeat;

@@ -38,6 +38,8 @@ final class Heartbeat {
     /** The interval while a node waits for permission to lead or to stop. */
     private static final long WAITING_INTERVAL_MS = 50;
 
+    private static final long MIN_OUTAGE_MS = 1_000;
+
     private final Vertx vertx;
     private final Context context;
     private final ControllerClient client;
@@ -52,6 +54,9 @@ final class Heartbeat {
 
     /** The {@link System#nanoTime} at which the last accepted heartbeat was sent. Initially the time of creation. */
     private volatile long acceptedNanos = System.nanoTime();
+
+    /** The {@link System#nanoTime} at which the last outage ended, or null if there was none. */
+    private volatile @Nullable Long resumedNanos;
 
     /** The controller that got the last heartbeat. */
     private final AtomicInteger controller;
@@ -154,6 +159,12 @@ final class Heartbeat {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - acceptedNanos);
     }
 
+    /** Returns true if heartbeats have resumed within the given time, after the controller had missed at least one. */
+    boolean hasResumedWithin(long durationMs) {
+        Long resumed = resumedNanos;
+        return resumed != null && TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - resumed) < durationMs;
+    }
+
     /** Asks the controller to move all leadership away. Completes when the node may stop. */
     Future<Void> leave() {
         context.runOnContext(any -> {
@@ -208,6 +219,9 @@ final class Heartbeat {
         switch (error) {
             case NONE -> {
                 warned = false;
+                if (silentMs() > Math.max(MIN_OUTAGE_MS, 2 * intervalMs)) {
+                    resumedNanos = System.nanoTime();
+                }
                 acceptedNanos = sentNanos;
                 HeartbeatTaken taken = (HeartbeatTaken) reply;
                 fenced = taken.fenced();

@@ -103,9 +103,9 @@ public final class NodeRegistry implements SchemaRegistry {
     private Throwable retriableIfCutOff(Throwable failure) {
         return failure instanceof RegistryException it
                         && it.error() == RegistryError.SCHEMA_NOT_FOUND
-                        && !deps.hasControllerContact().getAsBoolean()
+                        && !deps.isUpToDate().getAsBoolean()
                 ? RegistryError.NO_LEADER.because(
-                        "This node has no contact with the controller, and may lack new schemas; retry in a moment")
+                        "This node has lost contact with the controller, and may lack new schemas; retry in a moment")
                 : failure;
     }
 

@@ -24,7 +24,7 @@ import java.util.function.BooleanSupplier;
  * @param bus reaches the shards of this node
  * @param logs reaches a leader on any node, and ignores leader epochs
  * @param topics creates {@code _schemas}
- * @param hasControllerContact returns true while the controller receives this node's heartbeats
+ * @param isUpToDate returns true while this node is in contact with the controller, and has not just been cut off
  */
 public record RegistryDependencies(
         Vertx vertx,
@@ -33,7 +33,7 @@ public record RegistryDependencies(
         Bus bus,
         LogShards logs,
         CoordinatorTopics topics,
-        BooleanSupplier hasControllerContact) {
+        BooleanSupplier isUpToDate) {
 
     Optional<TopicImage> topic() {
         return metadata.image().topic(RegistryRecord.TOPIC);
