@@ -154,8 +154,9 @@ final class Decisions {
             case AllocateProducerIds it -> brokers.allocate(it, draft);
             case ElectLeaders it -> elections.decide(it, draft);
             case AlterReassignments it -> {
+                ClusterImage before = draft.image();
                 ControllerReply reply = reassignments.alter(it, draft);
-                replicas.leaveToOperator(it, reply, draft);
+                replicas.leaveToOperator(it, reply, before, draft);
                 yield reply;
             }
             case ListReassignments it -> ReassignmentChanges.list(it, draft.image(), replicas.automatic());

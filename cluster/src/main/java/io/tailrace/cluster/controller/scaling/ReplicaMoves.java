@@ -117,10 +117,11 @@ public final class ReplicaMoves {
 
     /**
      * Stops the controller's automatic moves from undoing a reassignment that an operator has requested. Nodes lose
-     * their state "joining", so that they receive no further replicas, spreading over racks ends, and the affected
-     * topics keep the replication factor that the operator chose. Only {@link LeaderRacks} still apply. A cancellation or a rejected request has no such effect.
+     * their state "joining", so that they receive no further replicas, and the affected topics keep the replication
+     * factor that the operator chose. Spreading over racks ends, unless only the order of replicas has changed. Only
+     * {@link LeaderRacks} still apply. A cancellation or a rejected request has no such effect.
      */
-    public void leaveToOperator(AlterReassignments request, ControllerReply reply, Draft draft) {
+    public void leaveToOperator(AlterReassignments request, ControllerReply reply, ClusterImage before, Draft draft) {
         Set<TopicPartition> moved = reply instanceof ReassignmentsAltered altered
                 ? altered.partitions().stream()
                         .filter(it -> it.outcome().isOk())
@@ -149,11 +150,18 @@ public final class ReplicaMoves {
                 .forEach(it ->
                         changes.add(new ConfigChanged(ConfigTarget.topic(it), Map.of(), List.of(WantedReplicas.KEY))));
         draft.emitEach(changes);
-        RackSpread.finish(draft);
+        if (placed.stream().anyMatch(it -> !targetNodes(it, before).equals(targetNodes(it, image)))) {
+            RackSpread.finish(draft);
+        }
         if (placed.stream()
                 .anyMatch(it -> image.configs(ConfigTarget.topic(it.topic())).containsKey(LeaderRacks.KEY))) {
             restartPass();
         }
+    }
+
+    private static Optional<Set<Integer>> targetNodes(TopicPartition partition, ClusterImage image) {
+        return image.partition(partition.topic(), partition.partition())
+                .map(it -> Set.copyOf(ReassignmentChanges.target(it)));
     }
 
     /**

@@ -98,6 +98,26 @@ class RackSpreadTest {
     }
 
     @Test
+    void aChangeOfThePreferredLeaderDoesNotEndTheSpreading() {
+        ScaledCluster cluster = cluster("abcb");
+        grow(cluster, "abcb", true);
+        stopNode3WithoutNode1(cluster);
+
+        List<Integer> replicas = cluster.harness
+                .published()
+                .partition("three-3", 0)
+                .orElseThrow()
+                .replicas();
+        cluster.harness.ask(new AlterReassignments(
+                List.of(new Reassignment(new TopicPartition("three-3", 0), Optional.of(replicas.reversed()))), false));
+        cluster.silent.clear();
+        cluster.join(1, 3);
+        cluster.settle();
+
+        assertSurvivesAnyRack(cluster, "abcb");
+    }
+
+    @Test
     void replicasThatLetANodeStopAreSpreadAgain() {
         ScaledCluster cluster = cluster("abcb");
         grow(cluster, "abcb", true);
