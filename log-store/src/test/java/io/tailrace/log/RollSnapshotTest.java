@@ -30,7 +30,7 @@ class RollSnapshotTest {
 
     @BeforeEach
     void writeOneIdempotentBatch() {
-        append(log, idempotentBatch());
+        append(log, idempotentBatch(0));
         commit(shard);
     }
 
@@ -78,6 +78,26 @@ class RollSnapshotTest {
     }
 
     @Test
+    void aSnapshotBelowRemovedSegmentsIsIgnored() {
+        sync(shard, roll());
+        sync(shard, shard.backgroundTicket());
+        append(log, idempotentBatch(1));
+        sync(shard, roll());
+        sync(shard, shard.backgroundTicket());
+
+        SimDisk crashed = disk.afterCrash(new Random(0));
+        Path directory = ROOT.resolve("t-0");
+        crashed.list(directory).stream()
+                .filter(name -> name.endsWith(".log"))
+                .sorted()
+                .limit(2)
+                .forEach(name -> crashed.delete(directory.resolve(name)));
+        PartitionLog found = Logs.open(crashed, ROOT, SMALL).partition(T0).orElseThrow();
+
+        assertThat(append(found, idempotentBatch(1))).isInstanceOf(AppendResult.Duplicate.class);
+    }
+
+    @Test
     void unsyncedSnapshotsDoNotDisplaceADurableOne() {
         sync(shard, roll());
         sync(shard, shard.backgroundTicket());
@@ -115,11 +135,13 @@ class RollSnapshotTest {
                     .partition(T0)
                     .orElseThrow();
 
-            assertThat(append(found, idempotentBatch())).as("seed %d", seed).isInstanceOf(AppendResult.Duplicate.class);
+            assertThat(append(found, idempotentBatch(0)))
+                    .as("seed %d", seed)
+                    .isInstanceOf(AppendResult.Duplicate.class);
         }
     }
 
-    private static ByteBuffer idempotentBatch() {
-        return Batches.idempotent(7, 0, 0, Batches.record(0, null, "value"));
+    private static ByteBuffer idempotentBatch(int sequence) {
+        return Batches.idempotent(7, 0, sequence, Batches.record(0, null, "value"));
     }
 }

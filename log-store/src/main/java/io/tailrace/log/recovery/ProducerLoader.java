@@ -133,7 +133,10 @@ record ProducerLoader(ShardResources resources, SegmentListing listing, Producer
         }
     }
 
-    /** Loads the latest valid snapshot at or below {@code atMost}. Returns the offset to replay from. */
+    /**
+     * Loads the latest valid snapshot at or below {@code atMost}. Returns the offset to replay from. A snapshot below the
+     * first segment is outdated, because the batches after it are gone.
+     */
     private long restore(
             ProducerStates producers, Segments segments, long logStartOffset, long atMost, long forgottenUpTo) {
         long[] offsets = listing.offsets(SegmentFiles.PRODUCER_SNAPSHOT);
@@ -144,7 +147,7 @@ record ProducerLoader(ShardResources resources, SegmentListing listing, Producer
                 // has removed. Delete it, because new batches will reuse those offsets.
                 resources.disk().delete(file(offset));
                 segments.unsynced().directory();
-            } else if (offset <= atMost) {
+            } else if (offset <= atMost && offset >= segments.first().baseOffset()) {
                 Optional<List<ProducerDescription>> entries = read(offset);
                 if (entries.isPresent()) {
                     producers.load(entries.get(), offset, forgottenUpTo, writeTime(offset), nowMs);
