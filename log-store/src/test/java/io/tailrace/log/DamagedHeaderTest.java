@@ -45,6 +45,16 @@ class DamagedHeaderTest {
     }
 
     @Test
+    void aChangedBaseOffsetIsFoundBeforeADamagedBatch() {
+        fill();
+        shard.close();
+        flip(2, 6 * 8 + 7);
+        flip(3, 8 * BATCH_BYTES - 1);
+
+        assertThat(load().isCorrupt()).isTrue();
+    }
+
+    @Test
     void theJournalRepairsAChangedBaseOffsetAfterAKill() {
         for (int batch = 1; batch < BATCHES; batch++) {
             for (int bit = 0; bit < 64; bit++) {

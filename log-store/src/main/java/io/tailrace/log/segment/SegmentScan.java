@@ -80,13 +80,12 @@ public final class SegmentScan {
             view.over(chunk, 0, read);
             int before = view.nextPosition();
             while (view.next()) {
-                if (BatchChecks.integrity(view) != BatchVerdict.VALID
-                        || view.partitionLeaderEpoch() < leaderEpoch
+                if (view.partitionLeaderEpoch() < leaderEpoch
                         || (expectedLast >= 0 && view.lastOffset() != expectedLast)) {
                     return false;
                 }
                 if (lastGap > 0 && view.baseOffset() == expected - lastGap) {
-                    // The previous batch is the damaged one, so index the segment again without it.
+                    // The previous batch is damaged, even if this one is too, so index the segment again without it.
                     SegmentScan shorter = new SegmentScan(segment, lastPosition, epochBefore);
                     shorter.run(entry, indexIntervalBytes);
                     leaderEpoch = shorter.leaderEpoch;
@@ -94,7 +93,8 @@ public final class SegmentScan {
                     return false;
                 }
                 lastGap = expectedLast >= 0 ? 0 : view.baseOffset() - expected;
-                if (view.baseOffset() < expected
+                if (BatchChecks.integrity(view) != BatchVerdict.VALID
+                        || view.baseOffset() < expected
                         || view.baseOffset() - segment.baseOffset() > Integer.MAX_VALUE
                         || (lastGap > 0 && isKnownEnd(view.nextOffset() - lastGap))) {
                     return false;
