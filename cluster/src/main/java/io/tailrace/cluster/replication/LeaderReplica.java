@@ -151,6 +151,11 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         return !followers.isEmpty();
     }
 
+    /** Returns true if this node leads, and the node of another replica is running. */
+    public boolean hasActiveFollower() {
+        return leading && replicas.brokerEpochs().keySet().stream().anyMatch(node -> node != nodeId);
+    }
+
     /** Returns the replica set, or empty if this node does not lead or the controller may be changing the ISR. */
     public Optional<ReplicaSet> settledReplicas() {
         return leading && !inSync.isPending() ? Optional.of(replicas) : Optional.empty();

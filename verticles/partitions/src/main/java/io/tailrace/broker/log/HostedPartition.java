@@ -230,10 +230,18 @@ final class HostedPartition {
         return log.hasLostStart() && remote == null && image().replicas().size() > 1;
     }
 
-    /** Returns true if this log lacks the offset, and a replica that will take over should have it. */
-    boolean leavesToOthers(long offset) {
+    /** Returns true if another replica is eligible to take over, or will be once it has caught up. */
+    private boolean expectsSuccessor() {
+        return hasEligiblePeer() || leader.hasActiveFollower();
+    }
+
+    /**
+     * Returns true if this log lacks the offset, and a replica that will take over should have it. A follower waits only
+     * for an eligible one, because it may be the successor itself.
+     */
+    boolean leavesToOthers(long offset, boolean isFollower) {
         return hasLostStart()
-                && hasEligiblePeer()
+                && (isFollower ? hasEligiblePeer() : expectsSuccessor())
                 && offset >= log.orderedStartOffset()
                 && offset < log.logStartOffset();
     }
@@ -378,7 +386,7 @@ final class HostedPartition {
         if (known != null) {
             return known.startOffset();
         }
-        return hasLostStart() && hasEligiblePeer() ? log.orderedStartOffset() : log.logStartOffset();
+        return hasLostStart() && expectsSuccessor() ? log.orderedStartOffset() : log.logStartOffset();
     }
 
     /**
@@ -391,7 +399,10 @@ final class HostedPartition {
 
     /** Returns the offset at which a reader continues whose position is out of range. */
     long resetOffset(Read request) {
-        return request.follower() == null || remote == null ? startOffset() : log.logStartOffset();
+        if (request.follower() == null) {
+            return startOffset();
+        }
+        return hasLostStart() && hasEligiblePeer() ? log.orderedStartOffset() : log.logStartOffset();
     }
 
     /**

@@ -77,7 +77,7 @@ final class PartitionReader {
             return new ReadVerdict.Refused(error);
         }
         PartitionLog log = partition.log();
-        if (!log.isOnline() || partition.leavesToOthers(part.fetchOffset())) {
+        if (!log.isOnline() || partition.leavesToOthers(part.fetchOffset(), request.follower() != null)) {
             return OFFLINE;
         }
         RemoteLog remote = request.follower() == null ? partition.remote() : null;

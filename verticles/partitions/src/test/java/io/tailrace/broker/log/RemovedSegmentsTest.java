@@ -11,6 +11,8 @@ import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.cluster.replication.FollowerEvent;
+import io.tailrace.cluster.replication.LeaderEvent;
+import io.tailrace.cluster.replication.ReplicaSet;
 import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.AppendOrigin;
 import io.tailrace.log.AppendResult;
@@ -148,7 +150,23 @@ class RemovedSegmentsTest {
         partition.topic(controller.image().topic("t").orElseThrow());
         assertThat(partition.image().elr()).containsExactly(2);
 
-        assertThat(partition.leavesToOthers(0)).isTrue();
+        assertThat(partition.leavesToOthers(0, true)).isTrue();
+    }
+
+    /** Consumers would skip the records, and the backup would drop them. */
+    @Test
+    void clientsSeeNoLostStartWhileAFollowerCatchesUp() throws IOException {
+        start(List.of(1, 2), 0);
+        controller.fence(2, true);
+        partition.topic(controller.image().topic("t").orElseThrow());
+        assertThat(partition.startOffset()).isOne();
+
+        ReplicaSet replicas = new ReplicaSet(1, 1, List.of(1, 2), List.of(1), 1, Map.of(1, 1L, 2, 2L));
+        partition.leader().step(new LeaderEvent.Elected<>(replicas, 5, 5), 0);
+
+        assertThat(partition.startOffset()).isZero();
+        assertThat(partition.leavesToOthers(0, false)).isTrue();
+        assertThat(partition.leavesToOthers(0, true)).isFalse();
     }
 
     /** After a crash of all nodes, no follower is eligible, although one may have all records. */
