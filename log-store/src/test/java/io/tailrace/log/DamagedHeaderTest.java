@@ -69,6 +69,36 @@ class DamagedHeaderTest {
         }
     }
 
+    /** A log that ended with the changed batch would seem to have diverged from the longer logs of other replicas. */
+    @Test
+    void aBatchWithARaisedEpochIsCutOffAfterAKill() {
+        fill();
+        disk.list(DIRECTORY).stream()
+                .filter(name -> name.endsWith(".journal"))
+                .forEach(name -> disk.delete(DIRECTORY.resolve(name)));
+        flip(3, 12 * 8 + 6);
+
+        PartitionLog log = load();
+
+        assertThat(log.latestEpoch()).isEqualTo(EPOCH);
+        assertThat(log.logEndOffset()).isEqualTo(6);
+    }
+
+    @Test
+    void theJournalRepairsAChangedEpochAfterAKill() {
+        for (int batch = 1; batch < BATCHES - 1; batch++) {
+            for (int bit = 12 * 8; bit < 16 * 8; bit++) {
+                fill();
+                flip(batch, bit);
+                PartitionLog log = load();
+                assertThat(Logs.values(log, 0, 2 * BATCHES, 1 << 20)).hasSize(2 * BATCHES);
+                assertThat(List.of(log.latestEpoch(), log.epochAt(2L * batch)))
+                        .as("batch %d, bit %d", batch, bit)
+                        .containsOnly(EPOCH);
+            }
+        }
+    }
+
     @Test
     void aChangedEpochOfTheLastBatchIsFoundAfterACleanStop() {
         for (int bit = 12 * 8; bit < 16 * 8; bit++) {

@@ -14,7 +14,8 @@ import java.util.Arrays;
  * decrease.
  *
  * <p>The epochs are checked because a crash can bring back truncated batches with a valid CRC. They have a lower epoch
- * than the batches that replaced them.
+ * than the batches that replaced them. The CRC does not cover the epoch, so a batch is invalid too if one set bit
+ * lifts its epoch above those of both neighbours.
  *
  * <p>The CRC does not cover the base offset, and one that is too high looks like a gap that compaction has left. So a
  * batch after a gap is invalid if, without the gap, it would end at a known end offset or at the next batch.
@@ -73,6 +74,7 @@ public final class SegmentScan {
         long expectedLast = entry < 0 ? -1 : segment.lastOffsetAt(entry);
         long at = position;
         int epochBefore = leaderEpoch;
+        int previousEpoch = leaderEpoch; // of the last valid batch but one
         long lastPosition = position;
         long lastGap = 0;
         while (at < fileBytes) {
@@ -80,11 +82,16 @@ public final class SegmentScan {
             view.over(chunk, 0, read);
             int before = view.nextPosition();
             while (view.next()) {
-                if (view.partitionLeaderEpoch() < leaderEpoch
+                int epoch = view.partitionLeaderEpoch();
+                boolean followsChangedEpoch = previousEpoch >= 0
+                        && previousEpoch <= epoch
+                        && epoch < leaderEpoch
+                        && Integer.bitCount(epoch ^ leaderEpoch) == 1;
+                if ((epoch < leaderEpoch && !followsChangedEpoch)
                         || (expectedLast >= 0 && view.lastOffset() != expectedLast)) {
                     return false;
                 }
-                if (lastGap > 0 && view.baseOffset() == expected - lastGap) {
+                if (followsChangedEpoch || (lastGap > 0 && view.baseOffset() == expected - lastGap)) {
                     // The previous batch is damaged, even if this one is too, so index the segment again without it.
                     SegmentScan shorter = new SegmentScan(segment, lastPosition, epochBefore);
                     shorter.run(entry, indexIntervalBytes);
@@ -102,7 +109,8 @@ public final class SegmentScan {
                 lastPosition = segment.sizeBytes();
                 lastBaseOffset = view.baseOffset();
                 expectedLast = -1;
-                leaderEpoch = view.partitionLeaderEpoch();
+                previousEpoch = leaderEpoch;
+                leaderEpoch = epoch;
                 segment.index(view, indexIntervalBytes);
                 expected = view.nextOffset();
             }
