@@ -98,7 +98,7 @@ final class ShardOpening {
         }
         Optional<Uuid> written = DurableFile.read(disk, directory.resolve(PartitionMetadata.FILE))
                 .filter(content -> found.entry() == null
-                        || !PartitionMetadata.hasChangedBit(
+                        || !PartitionMetadata.hasChangedBits(
                                 content, found.entry().topicId()))
                 .flatMap(PartitionMetadata::decode);
         Uuid topicId = written.orElse(entry == null ? Uuid.ZERO_UUID : entry.topicId());

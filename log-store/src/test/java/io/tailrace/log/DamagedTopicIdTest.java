@@ -20,7 +20,7 @@ class DamagedTopicIdTest {
     private static final Path FILE = DATA.resolve("t-0").resolve(PartitionMetadata.FILE);
 
     @Test
-    void aStartAfterACrashRepairsAnyChangedBit() {
+    void aStartAfterACrashRepairsChangedBits() {
         for (int bit = 0; bit < 8 * PartitionMetadata.encode(TOPIC_ID).length; bit++) {
             SimDisk disk = new SimDisk();
             ShardLog shard = Logs.open(disk, DATA, LogConfig.DEFAULT);
@@ -29,6 +29,9 @@ class DamagedTopicIdTest {
             Logs.append(log, Batches.of(0, "v"));
             Logs.commit(shard);
             disk.flipBit(FILE, bit);
+            if (bit % 2 == 1) {
+                disk.flipBit(FILE, bit / 2);
+            }
 
             ShardLog again = Logs.open(disk, DATA, LogConfig.DEFAULT);
             log = again.partition(PARTITION).orElseThrow();

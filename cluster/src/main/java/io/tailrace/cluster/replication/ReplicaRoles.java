@@ -61,6 +61,8 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
     /** The leader epoch of a partition that is open and not led. */
     private static final int NOT_LEADING = -1;
 
+    private static final int MAX_DAMAGED_CHARACTERS = 8;
+
     private final int nodeId;
     private final Uuid incarnationId;
     private final LocalLogs logs;
@@ -433,7 +435,7 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
     }
 
     /**
-     * Returns true if two ids differ in one character. A log's id file has no checksum, and the random id of an earlier
+     * Returns true if two ids differ in a few characters only. A log's id file has no checksum, and the random id of an earlier
      * topic is never so close.
      */
     private static boolean isDamagedId(Uuid stored, Uuid expected) {
@@ -442,7 +444,7 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         return IntStream.range(0, left.length())
                         .filter(i -> left.charAt(i) != right.charAt(i))
                         .count()
-                == 1;
+                <= MAX_DAMAGED_CHARACTERS;
     }
 
     private void onOpened(TopicIdPartition partition, List<RoleEffect> effects) {

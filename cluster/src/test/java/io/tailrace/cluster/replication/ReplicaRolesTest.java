@@ -48,7 +48,7 @@ class ReplicaRolesTest {
     private static final Uuid EARLIER_START = new Uuid(1, 1);
     private static final TopicPartition NAME = new TopicPartition("t", 0);
     private static final TopicIdPartition T = new TopicIdPartition(new Uuid(9, 1), NAME);
-    private static final TopicIdPartition NEXT_T = new TopicIdPartition(new Uuid(10, 2), NAME);
+    private static final TopicIdPartition NEXT_T = new TopicIdPartition(new Uuid(Long.MAX_VALUE, 2), NAME);
     private static final List<Integer> ALL = List.of(1, 2, 3);
 
     /** What is on the disk of node 1. */

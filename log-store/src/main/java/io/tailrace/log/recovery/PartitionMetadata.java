@@ -20,6 +20,7 @@ public final class PartitionMetadata {
 
     private static final String VERSION = "version: 0";
     private static final String TOPIC_ID = "topic_id: ";
+    private static final int MAX_CHANGED_BITS = 8;
 
     private PartitionMetadata() {}
 
@@ -42,12 +43,12 @@ public final class PartitionMetadata {
     }
 
     /**
-     * Returns true if the content differs in one bit from that for this id. The file has no checksum, but the random id
+     * Returns true if the content differs in a few bits from that for this id. The file has no checksum, but the random id
      * of another topic is never so close.
      */
-    public static boolean hasChangedBit(byte[] content, Uuid topicId) {
+    public static boolean hasChangedBits(byte[] content, Uuid topicId) {
         BitSet difference = BitSet.valueOf(content);
         difference.xor(BitSet.valueOf(encode(topicId)));
-        return difference.cardinality() == 1;
+        return !difference.isEmpty() && difference.cardinality() <= MAX_CHANGED_BITS;
     }
 }
