@@ -78,6 +78,20 @@ class LogTruncationTest {
         assertThat(Logs.values(log, 0, 6, 1 << 20)).containsExactly("a0", "b0", "c0", "a1", "b1", "c1");
     }
 
+    @Test
+    void anIndexThatPointsBeyondItsSegmentHidesNoRecord() {
+        for (int i = 0; i < 16; i++) {
+            append(log, Batches.of(i, "a" + i, "b" + i, "c" + i));
+            commit(shard);
+        }
+        shard.close();
+        reopen();
+        log.ensureLoadedOnce();
+        disk.flipBit(ROOT.resolve("t-0/00000000000000000000.index"), 5 * 8 + 1);
+
+        assertThat(Logs.values(log, 9, 12, 1 << 20)).containsExactly("a3", "b3", "c3");
+    }
+
     /** Takes over what a leader of that epoch wrote. */
     private void copy(int epoch, int to) {
         for (long offset = log.logEndOffset(); offset < to; offset++) {

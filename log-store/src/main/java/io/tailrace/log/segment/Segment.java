@@ -289,12 +289,11 @@ public final class Segment {
         long hint = hints.floor(offset);
         boolean byIndex = hint <= position;
         cursor.start(log, Math.max(position, hint), sizeBytes);
-        boolean first = byIndex && entry >= 0;
-        while (cursor.next()) {
-            if (first && cursor.batch().lastOffset() != offsets.offsetAt(entry)) {
-                throw new StorageException(Kind.CORRUPT, "the offset index of " + log.path() + " does not match it");
-            }
-            first = false;
+        boolean hasBatch = cursor.next();
+        if (byIndex && entry >= 0 && (!hasBatch || cursor.batch().lastOffset() != offsets.offsetAt(entry))) {
+            throw new StorageException(Kind.CORRUPT, "the offset index of " + log.path() + " does not match it");
+        }
+        for (; hasBatch; hasBatch = cursor.next()) {
             if (cursor.batch().lastOffset() >= offset) {
                 return cursor.position();
             }
