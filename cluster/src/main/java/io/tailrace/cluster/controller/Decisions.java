@@ -90,8 +90,8 @@ final class Decisions {
         heartbeats = new NodeHeartbeats(config, sessions, moves, stopping, new HotLeaders(config, loads));
         scaling = new ScalingStates(config, sessions, index, reassignments);
         brokers = new BrokerChanges(config, sessions, moves, heartbeats, scaling);
-        isrs = new IsrChanges(electionConfig);
         failures = new ReplicaFailures(electionConfig);
+        isrs = new IsrChanges(electionConfig, failures);
         elections = new Elections(electionConfig);
         internalTopics = new InternalTopicSafeguards(config.internalTopics(), moves);
         replicas = new ReplicaMoves(config, index, reassignments, moves, loads, stopping);

@@ -7,6 +7,7 @@ import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerReply.AlteredPartition;
 import io.tailrace.cluster.metadata.ControllerReply.PartitionsAltered;
 import io.tailrace.cluster.metadata.ControllerRequest.AlterPartition;
+import io.tailrace.cluster.metadata.ControllerRequest.FailedReplica;
 import io.tailrace.cluster.metadata.ControllerRequest.IsrChange;
 import io.tailrace.cluster.metadata.ControllerRequest.IsrMember;
 import io.tailrace.cluster.metadata.MetadataRecord.PartitionChanged;
@@ -28,13 +29,18 @@ import org.apache.kafka.common.protocol.Errors;
  *
  * <p>Rejecting a new member raises the partition epoch. This fences delayed copies of the request, so the leader can stop
  * waiting for that replica, which may never return.
+ *
+ * <p>A leader that is alone in the ISR hands its partition over by naming only its successor. The successor joins and
+ * the leader leaves in one decision, so no election can leave a leader that lacks records in the ISR.
  */
 final class IsrChanges {
 
     private final ElectionConfig electionConfig;
+    private final ReplicaFailures failures;
 
-    IsrChanges(ElectionConfig electionConfig) {
+    IsrChanges(ElectionConfig electionConfig, ReplicaFailures failures) {
         this.electionConfig = electionConfig;
+        this.failures = failures;
     }
 
     ControllerReply decide(AlterPartition request, Draft draft) {
@@ -44,7 +50,9 @@ final class IsrChanges {
         }
         List<AlteredPartition> altered = new ArrayList<>(request.changes().size());
         for (IsrChange change : request.changes()) {
-            Outcome outcome = decide(request.nodeId(), change, draft);
+            Outcome outcome = isHandover(request.nodeId(), change, draft.image())
+                    ? handOver(request, change, draft)
+                    : decide(request.nodeId(), change, draft);
             altered.add(
                     new AlteredPartition(change.topicId(), change.partition(), outcome, find(change, draft.image())));
         }
@@ -56,6 +64,31 @@ final class IsrChanges {
                 .map(TopicImage::partitions)
                 .filter(all -> change.partition() >= 0 && change.partition() < all.size())
                 .map(all -> all.get(change.partition()));
+    }
+
+    private static boolean isHandover(int leader, IsrChange change, ClusterImage image) {
+        return change.isr().size() == 1
+                && change.isr().getFirst().nodeId() != leader
+                && find(change, image)
+                        .filter(it -> it.isr().equals(List.of(leader)))
+                        .isPresent();
+    }
+
+    private Outcome handOver(AlterPartition request, IsrChange change, Draft draft) {
+        IsrChange expansion = new IsrChange(
+                change.topicId(),
+                change.partition(),
+                change.leaderEpoch(),
+                change.partitionEpoch(),
+                List.of(
+                        new IsrMember(request.nodeId(), request.brokerEpoch()),
+                        change.isr().getFirst()),
+                change.late());
+        Outcome outcome = decide(request.nodeId(), expansion, draft);
+        return outcome.isOk() || outcome.error() == Errors.NEW_LEADER_ELECTED
+                ? failures.decide(
+                        request.nodeId(), new FailedReplica(change.topicId(), change.partition(), true), draft)
+                : outcome;
     }
 
     private Outcome decide(int leader, IsrChange change, Draft draft) {

@@ -45,7 +45,7 @@ final class ReplicaFailures {
         return new Done(outcome);
     }
 
-    private Outcome decide(int node, FailedReplica failed, Draft draft) {
+    Outcome decide(int node, FailedReplica failed, Draft draft) {
         ClusterImage image = draft.image();
         Optional<TopicImage> topic = image.topic(failed.topicId())
                 .filter(it -> failed.partition() >= 0

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * followers would then truncate acknowledged records.
  *
  * <p>So a node that is elected as the only in-sync replica, and has not been in sync since it started, first compares
- * its log with those of the other replicas, in rounds. If another replica has all of its records and more, the node adds
- * that replica to the ISR and then leaves the ISR itself. This is safe even if nothing was lost, because the successor has
+ * its log with those of the other replicas, in rounds. If another replica has all of its records and more, the node lets
+ * that replica take its place in the ISR. This is safe even if nothing was lost, because the successor has
  * every record of this node. A log that has diverged is never preferred, because its records may be uncommitted even if
  * their epoch is higher.
  *

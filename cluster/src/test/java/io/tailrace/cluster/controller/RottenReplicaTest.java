@@ -49,6 +49,18 @@ class RottenReplicaTest {
     }
 
     @Test
+    void aLeaderThatIsAloneInSyncHandsOverInOneStep() {
+        assertThat(harness.alter(2, harness.inSync(3)).outcome().isOk()).isFalse();
+        harness.alter(2, harness.inSync(2));
+
+        harness.alter(2, harness.inSync(3));
+
+        assertThat(harness.partition().leader()).isEqualTo(3);
+        assertThat(harness.partition().isr()).containsExactly(3);
+        assertThat(harness.partition().elr()).doesNotContain(2);
+    }
+
+    @Test
     void theOnlyOneThatIsTrustedLeadsOnInItsEpoch() {
         reportRot(3);
         reportRot(1);

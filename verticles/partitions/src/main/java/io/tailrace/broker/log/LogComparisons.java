@@ -341,16 +341,22 @@ final class LogComparisons {
         lead.accept(election.partition, election.machine.replicas());
     }
 
-    private IsrChange isrChange(Election election) {
+    /**
+     * Returns two changes, of which the controller accepts one. The first hands the partition over. A controller of 0.3.0
+     * rejects it, and accepts the second, which only adds the successor to the ISR.
+     */
+    private Stream<IsrChange> isrChanges(Election election) {
         CrashElection.Proposal proposal = Objects.requireNonNull(election.machine.proposal());
         ReplicaSet replicas = proposal.replicas();
-        return new IsrChange(
-                election.partition.key().topicId(),
-                election.partition.key().partition(),
-                replicas.leaderEpoch(),
-                replicas.partitionEpoch(),
-                List.of(member(nodeId, replicas), member(proposal.successor(), replicas)),
-                List.of());
+        IsrMember successor = member(proposal.successor(), replicas);
+        return Stream.of(List.of(successor), List.of(member(nodeId, replicas), successor))
+                .map(isr -> new IsrChange(
+                        election.partition.key().topicId(),
+                        election.partition.key().partition(),
+                        replicas.leaderEpoch(),
+                        replicas.partitionEpoch(),
+                        isr,
+                        List.of()));
     }
 
     private static IsrMember member(int node, ReplicaSet replicas) {
@@ -358,7 +364,7 @@ final class LogComparisons {
     }
 
     /**
-     * Asks the controller to add each replica that has a longer log to its partition's ISR. Each round repeats a
+     * Asks the controller to let each replica that has a longer log take over its partition. Each round repeats a
      * request until the metadata shows its result, or that replica is no longer eligible.
      */
     private Future<?> propose(List<Election> round) {
@@ -368,12 +374,12 @@ final class LogComparisons {
         if (proposing.isEmpty()) {
             return Future.succeededFuture();
         }
-        List<IsrChange> changes = proposing.stream().map(this::isrChange).toList();
+        List<IsrChange> changes = proposing.stream().flatMap(this::isrChanges).toList();
         return submit(new AlterPartition(nodeId, brokerEpoch(), changes)).onSuccess(reply -> {
             if (reply instanceof ControllerReply.PartitionsAltered altered) {
                 for (int i = 0; i < altered.partitions().size(); i++) {
                     if (altered.partitions().get(i).outcome().error() == Errors.INELIGIBLE_REPLICA) {
-                        proposing.get(i).step(new Event.ProposalRejected());
+                        proposing.get(i / 2).step(new Event.ProposalRejected());
                     }
                 }
             }
