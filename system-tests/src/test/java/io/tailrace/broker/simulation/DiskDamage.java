@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.RecordBatch;
@@ -24,7 +25,8 @@ final class DiskDamage {
     private static final int MARKER_TYPE_FROM_END = 9;
     private static final int MAX_BITS_AT_ONCE = 4;
 
-    private record ChangedByte(Path file, long bit, byte value) {
+    /** @param offset the base offset of the damaged batch, or -1 */
+    private record ChangedByte(Path file, long bit, byte value, long offset) {
 
         long position() {
             return bit / 8;
@@ -114,11 +116,23 @@ final class DiskDamage {
         cluster.scheduler.log("DAMAGE node " + victim.id() + ": bit " + bit % 8 + " of byte " + bit / 8 + " of "
                 + disk().size(file) + " in " + file);
         cluster.oracle.onDamage(victim);
+        long offset = isSegment ? offsetAt(file, bit / 8) : -1;
         disk().flipBit(file, bit);
         // A directory that was set aside is no replica any more, so nothing repairs it.
         if (isSegment && !file.getParent().toString().endsWith("-stray")) {
-            inSegments.add(new ChangedByte(file, bit, read(file, bit / 8)));
+            inSegments.add(new ChangedByte(file, bit, read(file, bit / 8), offset));
         }
+    }
+
+    private long offsetAt(Path segment, long position) {
+        RecordBatchView batch =
+                new RecordBatchView().over(ReplicaFiles.read(victim, segment).buffer());
+        while (batch.next()) {
+            if (position < batch.nextPosition()) {
+                return batch.baseOffset();
+            }
+        }
+        return -1;
     }
 
     private boolean isChanged(Path file, long bit) {
@@ -159,14 +173,18 @@ final class DiskDamage {
         anyFile().ifPresent(file -> {
             Path directory = file.getParent();
             if (random.nextInt(5) == 0 && !directory.equals(Host.LOG_DIRECTORY)) {
-                files(directory).forEach(this::remove);
-                remove(directory);
-                cluster.oracle.onRemovedDirectory(
-                        victim, directory.getFileName().toString());
+                removeLog(directory);
             } else {
                 remove(file);
             }
         });
+    }
+
+    /** The node must be down. */
+    void removeLog(Path directory) {
+        files(directory).forEach(this::remove);
+        remove(directory);
+        cluster.oracle.onRemovedDirectory(victim, directory.getFileName().toString());
     }
 
     /** Removes the oldest segments of each partition of a topic, as an operator with a full disk might. The node must be down. */
@@ -232,6 +250,21 @@ final class DiskDamage {
                 || disk().size(it.file) <= it.position()
                 || read(it.file, it.position()) != it.value);
         return inSegments.stream().map(ChangedByte::toString).toList();
+    }
+
+    /** Returns the partitions in which the damaged host is alone in sync, and all damage lies in uncommitted records. */
+    List<TopicPartition> uncommitted() {
+        return cluster.partitions().stream()
+                .filter(this::hasOnlyUncommittedDamage)
+                .toList();
+    }
+
+    private boolean hasOnlyUncommittedDamage(TopicPartition partition) {
+        OptionalLong first = inSegments.stream()
+                .filter(it -> it.file.getParent().endsWith(partition.toString()))
+                .mapToLong(ChangedByte::offset)
+                .min();
+        return first.isPresent() && cluster.oracle.isOnlyAt(victim, partition, first.getAsLong());
     }
 
     private byte read(Path path, long position) {

@@ -134,6 +134,11 @@ final class Oracle {
         return seenMs != null && nowMs - seenMs < MAX_REPORT_MS;
     }
 
+    /** Returns true if the record is not committed, and no other replica is eligible. */
+    boolean isOnlyAt(Host host, TopicPartition name, long offset) {
+        return offset >= partition(name).committedEnd && eligible(image(name)).equals(List.of(host.id()));
+    }
+
     void onFailedRecovery(LogFailure failure) {
         cluster.count("failed recoveries: " + failure.cause().kind());
     }

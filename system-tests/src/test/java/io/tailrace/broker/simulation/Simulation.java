@@ -254,14 +254,36 @@ public final class Simulation {
         }
     }
 
-    /** Damage must be repaired without an operator. Only an object that was the last copy may be reported instead. */
+    /** Damage must be repaired without an operator. Only the last copy of an object or a record may be reported instead. */
     private void checkRepairs() {
         scheduler.log("RECOVERY");
         if (cluster.plan.faults().contains(SimFault.DAMAGED_OBJECT)) {
             await("a damaged object is neither repaired nor reported", () -> cluster.storeFaults.unnoticed(problems()));
             cluster.storeFaults.restoreObjects();
         }
-        await("a damaged segment is not repaired", cluster.diskDamage::unrepaired);
+        DiskDamage damage = cluster.diskDamage;
+        long deadlineMs = scheduler.nowMs() + RECOVERY_TIMEOUT_MS;
+        await(
+                "a damaged segment is not repaired",
+                () -> scheduler.nowMs() > deadlineMs && !damage.uncommitted().isEmpty()
+                        ? List.of()
+                        : damage.unrepaired());
+        if (scheduler.violations().isEmpty() && !damage.uncommitted().isEmpty()) {
+            removeLastCopies(damage.uncommitted());
+            await("a damaged segment is not repaired", damage::unrepaired);
+        }
+    }
+
+    /** Followers cannot copy past a damaged record that only their leader has. The operator then removes that log. */
+    private void removeLastCopies(List<TopicPartition> partitions) {
+        String problems = problems().toString();
+        partitions.stream()
+                .filter(partition -> !problems.contains(partition.toString()))
+                .forEach(partition -> scheduler.violation("the status does not name the corrupt log " + partition));
+        Host host = cluster.diskDamage.victim(cluster.hosts().getFirst());
+        await("a node does not stop", host::stop, List::of);
+        partitions.forEach(partition -> cluster.diskDamage.removeLog(Host.LOG_DIRECTORY.resolve(partition.toString())));
+        host.start();
     }
 
     /** Once the faults have ended, all replicas catch up and every client succeeds again. */
