@@ -121,6 +121,18 @@ class CopyingTest {
     }
 
     @Test
+    void aLeaderOutOfTouchDoesNotCallASequenceWrong() {
+        PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, NODES, 2), 0);
+        until(() -> nodes.get(1).append(key, "a", 7, 0, 30_000).error() == Errors.NONE);
+        assertThat(nodes.get(1).append(key, "c", 7, 2, 30_000).error()).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+
+        nodes.get(1).inTouch(false);
+
+        assertThat(nodes.get(1).append(key, "c", 7, 2, 30_000).error()).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+        assertThat(nodes.get(1).append(key, "b", 7, 1, 30_000).error()).isEqualTo(Errors.NONE);
+    }
+
+    @Test
     void letsASilentFollowerGoAndTakesItBack() {
         PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, NODES, 2), 0);
         append(1, key, 0, 5);

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,7 @@ final class LeaderHost {
     private final IsrProposals proposals;
     private final ReplicaWindows windows;
     private final LogMetrics meters;
+    private final BooleanSupplier inTouch;
     private final ProducerOrder order = new ProducerOrder();
     private final ArrayDeque<Step> next = new ArrayDeque<>();
     private final List<PendingAppend> unacknowledged = new ArrayList<>();
@@ -59,7 +61,9 @@ final class LeaderHost {
             ParkedReads reads,
             IsrProposals proposals,
             ReplicaWindows windows,
-            LogMetrics meters) {
+            LogMetrics meters,
+            BooleanSupplier inTouch) {
+        this.inTouch = inTouch;
         this.windows = windows;
         this.replies = replies;
         this.deadlines = deadlines;
@@ -233,7 +237,12 @@ final class LeaderHost {
         }
     }
 
-    private void refuse(Ticket ticket, Append.Result result, long nowMs) {
+    private void refuse(Ticket ticket, Append.Result refusal, long nowMs) {
+        // A leader that was replaced lacks the producer's latest batches. The producer would resend them in a new
+        // epoch.
+        Append.Result result = refusal.error() == Errors.OUT_OF_ORDER_SEQUENCE_NUMBER && !inTouch.getAsBoolean()
+                ? Append.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER)
+                : refusal;
         Append request = ticket.append.request;
         if (request.origin() == Append.Origin.CLIENT) {
             order.refused(request.parts().get(ticket.part), result.error(), nowMs);

@@ -132,7 +132,8 @@ final class Shard implements ReadPipeline.Host {
         pipeline = new ReadPipeline(context, replies, reader, recent, loader, remote, this);
         parked = new ParkedReads(replies, deadlines, pipeline, settings.followersServe());
         proposals = new IsrProposals(context, deps.controller(), settings.nodeId());
-        leaders = new LeaderHost(replies, deadlines, touched, parked, proposals, windows, deps.meters());
+        leaders =
+                new LeaderHost(replies, deadlines, touched, parked, proposals, windows, deps.meters(), deps.inTouch());
         reads = new Reads(replies, leaders, parked, reader, windows, settings.followersServe());
         failures = new FailureReports(context, deps.controller(), settings.nodeId());
         FollowerPages pages = new FollowerPages(LinuxCalls::releasePages, settings.followersServe());
