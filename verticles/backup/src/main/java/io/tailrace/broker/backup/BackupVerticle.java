@@ -52,6 +52,10 @@ public final class BackupVerticle extends VerticleBase {
     private static final int PARTITIONS_PER_MESSAGE = 1_000;
 
     private static final long POLL_MS = 5_000;
+
+    /** The interval and the timeout of the {@link UploadWatch}'s probes. */
+    private static final long UPLOAD_PROBE_MS = 30_000;
+
     private static final long ABANDONED_NS = TimeUnit.SECONDS.toNanos(30);
 
     private record PendingRestore(String token, CompletableFuture<String> report, AtomicLong polledNs) {}
@@ -311,7 +315,7 @@ public final class BackupVerticle extends VerticleBase {
     /** Runs blocking work on a worker thread, or fails if work of the same kind is running. Completes on the calling context. */
     private <T> Future<T> runExclusively(AtomicBoolean busy, Callable<T> work) {
         if (stopped || !busy.compareAndSet(false, true)) {
-            return Future.failedFuture("the node is busy with an earlier request");
+            return Future.failedFuture(UploadWatch.BUSY);
         }
         CompletableFuture<T> result = new CompletableFuture<>();
         workers.execute(() -> {
@@ -344,7 +348,7 @@ public final class BackupVerticle extends VerticleBase {
         calls.forEach((node, call) -> {
             Promise<BackupCall> response = Promise.promise();
             pending.put(node, response);
-            context.runOnContext(now -> send(node, call, timeoutMs).onComplete(response));
+            context.runOnContext(now -> sendAndWatch(node, call, timeoutMs).onComplete(response));
         });
         Map<Integer, BackupCall> responses = new TreeMap<>();
         pending.forEach((node, response) -> {
@@ -359,6 +363,14 @@ public final class BackupVerticle extends VerticleBase {
             }
         });
         return responses;
+    }
+
+    private Future<BackupCall> sendAndWatch(int node, BackupCall call, long timeoutMs) {
+        Future<BackupCall> response = send(node, call, timeoutMs);
+        return call instanceof BackupCall.UploadRanges upload
+                ? new UploadWatch(vertx, UPLOAD_PROBE_MS, probe -> send(node, probe, UPLOAD_PROBE_MS))
+                        .watch(upload, response)
+                : response;
     }
 
     private Future<BackupCall> send(int node, BackupCall call, long timeoutMs) {
