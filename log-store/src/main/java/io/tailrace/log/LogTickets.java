@@ -37,7 +37,7 @@ final class LogTickets {
     private final SyncState syncs;
     private final Unsynced unsynced = new Unsynced();
     private final List<SharedFile> inBackground = new ArrayList<>(0);
-    /** The leader epochs in the shard's checkpoint. They include all that the log's own file lacks. */
+    /** The epochs for the shard's checkpoint: all that are not in the epoch file yet, and up to {@link #EPOCHS_KEPT} that are. */
     private List<EpochStart> pendingEpochs;
 
     private boolean isEpochFileCurrent;

@@ -42,7 +42,7 @@ public sealed interface RoleEffect {
     /** Delete the partition's log. Ignored if there is none, or if it has another topic id. */
     record Delete(TopicIdPartition partition, Reason reason) implements RoleEffect {}
 
-    /** Free the name of a log whose id is damaged or that of a topic with another name, and keep its records for an operator. */
+    /** Rename the log's directory, and keep it for an operator. Its topic id is damaged, or belongs to another topic. */
     record SetAside(TopicIdPartition partition) implements RoleEffect {}
 
     /** Why a log is deleted. */

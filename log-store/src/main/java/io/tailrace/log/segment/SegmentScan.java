@@ -74,7 +74,7 @@ public final class SegmentScan {
         long expectedLast = entry < 0 ? -1 : segment.lastOffsetAt(entry);
         long at = position;
         int epochBefore = leaderEpoch;
-        int previousEpoch = leaderEpoch; // of the last valid batch but one
+        int previousEpoch = leaderEpoch; // the epoch of the batch before the last valid one
         long lastPosition = position;
         long lastGap = 0;
         while (at < fileBytes) {

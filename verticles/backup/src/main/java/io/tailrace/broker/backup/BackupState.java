@@ -42,7 +42,7 @@ public record BackupState(
         return laggingSinceMs > 0 ? laggingSinceMs : lastPointMs;
     }
 
-    /** Returns the time for a request to verify. No finished pass satisfies it, even after the clock was set back. */
+    /** Returns a timestamp for a verify request. It is later than all finished passes, even if the clock was set back. */
     long verifyRequestMs(long nowMs) {
         return Math.max(nowMs, Math.max(lastPointMs, verifiedMs) + 1);
     }

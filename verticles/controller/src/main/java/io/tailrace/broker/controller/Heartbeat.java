@@ -55,7 +55,7 @@ final class Heartbeat {
     /** The {@link System#nanoTime} at which the last accepted heartbeat was sent. Initially the time of creation. */
     private volatile long acceptedNanos = System.nanoTime();
 
-    /** The {@link System#nanoTime} at which the last outage ended, or null if there was none. */
+    /** The {@link System#nanoTime} at which heartbeats last resumed after a gap, or null if there was no gap. */
     private volatile @Nullable Long resumedNanos;
 
     /** The controller that got the last heartbeat. */
