@@ -276,7 +276,9 @@ history.scrollRestoration = 'manual';
 let scrolling;
 addEventListener('scroll', () => {
   clearTimeout(scrolling);
-  scrolling = setTimeout(() => history.replaceState({ place: scrollY }, ''), SCROLLED_MS);
+  // The timer can fire between a navigation and its hashchange event, when the entry already belongs to the next page.
+  const { hash } = location;
+  scrolling = setTimeout(() => location.hash === hash && history.replaceState({ place: scrollY }, ''), SCROLLED_MS);
 });
 addEventListener('hashchange', () => {
   clearTimeout(scrolling);

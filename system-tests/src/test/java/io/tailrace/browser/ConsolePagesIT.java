@@ -281,6 +281,24 @@ final class ConsolePagesIT {
         browser.until("the same place", () -> (Boolean) browser.run("return scrollY === 600"));
     }
 
+    /** The page is blocked until both timers are due, so the position settles between the navigation and its event. */
+    @Test
+    void theNextPageDoesNotInheritTheScrollPosition() {
+        open("/settings");
+        browser.named("summary", "advertised.listeners");
+        Object inherited = browser.later(
+                """
+                const done = arguments[0];
+                addEventListener('hashchange', () => done(history.state?.place ?? 0), { once: true });
+                addEventListener('scroll', () => {
+                  setTimeout(() => (location.hash = '#/groups'));
+                  for (const end = performance.now() + 300; performance.now() < end; );
+                }, { once: true });
+                scrollTo(0, 600);
+                """);
+        assertThat(inherited).isEqualTo(0L);
+    }
+
     @Test
     void aRefreshLeavesFocusAndSelectionWhereTheyAre() {
         open("/topics");
