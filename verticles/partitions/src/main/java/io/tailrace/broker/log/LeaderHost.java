@@ -48,8 +48,7 @@ final class LeaderHost {
     private final IsrProposals proposals;
     private final ReplicaWindows windows;
     private final LogMetrics meters;
-    private final BooleanSupplier inTouch;
-    private final ProducerOrder order = new ProducerOrder();
+    private final ProducerOrder order;
     private final ArrayDeque<Step> next = new ArrayDeque<>();
     private final List<PendingAppend> unacknowledged = new ArrayList<>();
     private boolean stepping;
@@ -63,7 +62,7 @@ final class LeaderHost {
             ReplicaWindows windows,
             LogMetrics meters,
             BooleanSupplier inTouch) {
-        this.inTouch = inTouch;
+        this.order = new ProducerOrder(inTouch);
         this.windows = windows;
         this.replies = replies;
         this.deadlines = deadlines;
@@ -237,12 +236,7 @@ final class LeaderHost {
         }
     }
 
-    private void refuse(Ticket ticket, Append.Result refusal, long nowMs) {
-        // A leader that was replaced lacks the producer's latest batches. The producer would resend them in a new
-        // epoch.
-        Append.Result result = refusal.error() == Errors.OUT_OF_ORDER_SEQUENCE_NUMBER && !inTouch.getAsBoolean()
-                ? Append.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER)
-                : refusal;
+    private void refuse(Ticket ticket, Append.Result result, long nowMs) {
         Append request = ticket.append.request;
         if (request.origin() == Append.Origin.CLIENT) {
             order.refused(request.parts().get(ticket.part), result.error(), nowMs);

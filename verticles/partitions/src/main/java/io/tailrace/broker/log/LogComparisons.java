@@ -368,18 +368,24 @@ final class LogComparisons {
      * request until the metadata shows its result, or that replica is no longer eligible.
      */
     private Future<?> propose(List<Election> round) {
-        List<Election> proposing = round.stream()
-                .filter(it -> isCurrent(it) && it.machine.proposal() != null)
-                .toList();
-        if (proposing.isEmpty()) {
+        List<IsrChange> changes = new ArrayList<>();
+        List<Election> proposers = new ArrayList<>();
+        for (Election election : round) {
+            if (isCurrent(election) && election.machine.proposal() != null) {
+                isrChanges(election).forEach(change -> {
+                    changes.add(change);
+                    proposers.add(election);
+                });
+            }
+        }
+        if (changes.isEmpty()) {
             return Future.succeededFuture();
         }
-        List<IsrChange> changes = proposing.stream().flatMap(this::isrChanges).toList();
         return submit(new AlterPartition(nodeId, brokerEpoch(), changes)).onSuccess(reply -> {
             if (reply instanceof ControllerReply.PartitionsAltered altered) {
                 for (int i = 0; i < altered.partitions().size(); i++) {
                     if (altered.partitions().get(i).outcome().error() == Errors.INELIGIBLE_REPLICA) {
-                        proposing.get(i / 2).step(new Event.ProposalRejected());
+                        proposers.get(i).step(new Event.ProposalRejected());
                     }
                 }
             }
