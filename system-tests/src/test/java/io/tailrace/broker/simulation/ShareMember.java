@@ -53,10 +53,10 @@ final class ShareMember implements CheckingClient {
 
     @Override
     public Future<?> run() {
-        return client.repeat(workload::isRunning, this::step);
+        return client.repeat(workload::isRunning, () -> step(Plan.partitions(Plan.EVENTS)));
     }
 
-    private Future<?> step() {
+    private Future<?> step(List<TopicPartition> partitions) {
         ShareGroupHeartbeatRequestData request = new ShareGroupHeartbeatRequestData()
                 .setGroupId(GROUP)
                 .setMemberId(MEMBER)
@@ -66,7 +66,7 @@ final class ShareMember implements CheckingClient {
                         CoordinatorType.GROUP, GROUP, request, 1, ShareGroupHeartbeatResponseData::errorCode)
                 .compose(response -> {
                     memberEpoch = response.errorCode() == 0 ? response.memberEpoch() : 0;
-                    return fetch(client.pick(Plan.partitions(Plan.EVENTS)));
+                    return fetch(client.pick(partitions));
                 });
     }
 
@@ -139,7 +139,13 @@ final class ShareMember implements CheckingClient {
 
     @Override
     public Future<?> verify() {
-        return client.repeat(() -> !Plan.partitions(Plan.EVENTS).stream().allMatch(this::hasAll), this::step);
+        return client.repeat(() -> !incomplete().isEmpty(), () -> step(incomplete()));
+    }
+
+    private List<TopicPartition> incomplete() {
+        return Plan.partitions(Plan.EVENTS).stream()
+                .filter(partition -> !hasAll(partition))
+                .toList();
     }
 
     private boolean hasAll(TopicPartition partition) {
