@@ -15,9 +15,9 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -44,8 +44,11 @@ final class ObjectChecker {
     private final ObjectRepair repair;
     private final BackupHold backupHold = new BackupHold();
 
-    /** The partitions that have a check in flight. One at a time keeps two repairs of an object apart. */
-    private final Set<PartitionKey> busy = new HashSet<>();
+    /**
+     * The last unfinished check of each partition. They run one at a time, which keeps two repairs of an object apart.
+     * At most three wait, because retention, the scrub and {@link #tick} each wait for their previous one.
+     */
+    private final Map<PartitionKey, Future<Long>> lastChecks = new HashMap<>();
 
     private final AtomicLong verifiedBytes = new AtomicLong();
     private boolean isRechecking;
@@ -124,14 +127,21 @@ final class ObjectChecker {
 
     /** Checks the object that has an offset. Returns its end offset if it is good now, and otherwise that offset. */
     Future<Long> check(PartitionKey key, long offset, boolean isFull) {
+        Future<Long> check = lastChecks
+                .getOrDefault(key, Future.succeededFuture())
+                .transform(previous -> checkNow(key, offset, isFull));
+        lastChecks.put(key, check);
+        return check.andThen(done -> lastChecks.remove(key, check));
+    }
+
+    private Future<Long> checkNow(PartitionKey key, long offset, boolean isFull) {
         RemoteLog log = remote(key);
         if (log == null
                 || offset < log.startOffset()
                 || offset >= log.endOffset()
                 || health.find(key, log.generation(), offset, offset + 1)
                         .filter(known -> !isDue(known))
-                        .isPresent()
-                || !busy.add(key)) {
+                        .isPresent()) {
             return Future.succeededFuture(offset);
         }
         boolean isLeading = isLeading(key);
@@ -144,8 +154,7 @@ final class ObjectChecker {
                 .onSuccess(next -> dependencies.status().succeeded(TieringStatus.Operation.CHECK, key.topicPartition()))
                 .onFailure(cause ->
                         dependencies.status().failed(TieringStatus.Operation.CHECK, key.topicPartition(), cause))
-                .otherwise(offset)
-                .andThen(done -> busy.remove(key));
+                .otherwise(offset);
     }
 
     private Finding inspect(ClusterFolder folder, PartitionKey key, RemoteLog log, long offset, boolean isFull)
