@@ -10,31 +10,17 @@ import io.tailrace.broker.store.DirectoryStore;
 import io.tailrace.broker.store.ObjectStore;
 import io.tailrace.broker.store.Secrets;
 import io.tailrace.broker.tiered.FolderKeys.Marker;
-import io.tailrace.cluster.bus.ReadForUpload;
 import io.tailrace.cluster.metadata.RemoteChange;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.RemoteSpan;
-import io.tailrace.log.LogRead;
-import io.tailrace.log.LogSlice;
-import io.tailrace.log.disk.Disk;
-import io.tailrace.log.disk.RealDisk;
-import io.tailrace.log.disk.SharedFile;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Random;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.compress.Compression;
-import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -283,18 +269,7 @@ final class RewritePassTest {
     }
 
     private void upload(ClusterFolder folder, int valueBytes) throws IOException {
-        byte[] value = new byte[valueBytes];
-        new Random(valueBytes).nextBytes(value);
-        long from = log.endOffset();
-        ByteBuffer batch = MemoryRecords.withRecords(from, Compression.NONE, 4, new SimpleRecord(100, value))
-                .buffer();
-        int bytes = batch.remaining();
-        SharedFile file = new SharedFile(new RealDisk().open(dir.resolve("segment"), Disk.OpenMode.TRUNCATE));
-        file.file().write(batch, 0);
-        var records = new LogRead.Records(List.of(new LogSlice.OfFile(file, 0, bytes)), bytes, from, from + 1);
-        var read = new ReadForUpload.Reply(Errors.NONE, records, List.of(), new TreeMap<>(Map.of(from, 4)));
-        RemoteChange.Add add = new ObjectWriter(folder, logFolder, nanos -> {}).write(log, read, 4, from, 0);
-        records.release();
+        RemoteChange.Add add = Uploads.oneRecord(folder, logFolder, log, valueBytes, dir.resolve("segment"));
         log = log.append(add.object(), add.lastEpoch());
         objects.add(add.object());
     }
