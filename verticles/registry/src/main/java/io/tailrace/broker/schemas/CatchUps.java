@@ -10,6 +10,7 @@ import io.tailrace.schemas.registry.RegistryRecord;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.jspecify.annotations.Nullable;
@@ -39,11 +40,18 @@ final class CatchUps {
 
     private final RegistryDependencies deps;
     private final SchemaTail tail;
+    private final Function<Deadline, Future<Long>> endOffset;
     private boolean isRunning;
     private @Nullable Promise<Void> next;
     private @Nullable Outage outage;
 
+    /** Gets the end offset from the leader's log, which needs no controller. */
     CatchUps(RegistryDependencies deps, SchemaTail tail) {
+        this(deps, tail, deadline -> committedEnd(deps, tail, deadline));
+    }
+
+    CatchUps(RegistryDependencies deps, SchemaTail tail, Function<Deadline, Future<Long>> endOffset) {
+        this.endOffset = endOffset;
         this.deps = deps;
         this.tail = tail;
     }
@@ -80,7 +88,8 @@ final class CatchUps {
         }
         int leaderEpoch = deps.leaderEpoch();
         long timeoutMs = tail.isLoaded() ? TIMEOUT_MS : LOAD_TIMEOUT_MS;
-        endOffset(Deadline.after(timeoutMs))
+        endOffset
+                .apply(Deadline.after(timeoutMs))
                 .timeout(timeoutMs, TimeUnit.MILLISECONDS)
                 .recover(failure -> Future.failedFuture(RegistryError.NO_LEADER.because(
                         "The leader of " + RegistryRecord.TOPIC + " is unreachable; retry in a moment")))
@@ -92,7 +101,7 @@ final class CatchUps {
                 });
     }
 
-    private Future<Long> endOffset(Deadline deadline) {
+    private static Future<Long> committedEnd(RegistryDependencies deps, SchemaTail tail, Deadline deadline) {
         return Retry.until(
                         deps.vertx(),
                         deadline,

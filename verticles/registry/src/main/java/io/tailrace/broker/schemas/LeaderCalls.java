@@ -8,7 +8,6 @@ import io.tailrace.broker.time.Retry;
 import io.tailrace.cluster.bus.Addresses;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.PartitionImage;
-import io.tailrace.protocol.time.SteadyClock;
 import io.tailrace.schemas.registry.RegistryError;
 import io.tailrace.schemas.registry.RegistryRecord;
 import io.tailrace.schemas.registry.RegistryRequest;
@@ -16,6 +15,8 @@ import io.vertx.core.Future;
 import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.eventbus.ReplyFailure;
+import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +33,9 @@ final class LeaderCalls {
 
     private static final Backoff BACKOFF = Backoff.fixed(100);
     private static final long REPLY_MS = SchemaWriter.TIMEOUT_MS + 2_000;
+
+    /** A request that changes nothing, and that leaders of all releases understand. */
+    private static final RegistryRequest NO_CHANGE = new RegistryRequest("GET", List.of("config"), Map.of(), "", true);
 
     private final RegistryDependencies deps;
     private final Function<RegistryRequest, Future<WriteOutcome>> local;
@@ -54,13 +58,20 @@ final class LeaderCalls {
     }
 
     /** Returns the leader's outcome, or the last error when no time is left to retry. */
-    Future<WriteOutcome> send(RegistryRequest request, long deadlineMs) {
+    Future<WriteOutcome> send(RegistryRequest request, Deadline deadline) {
         return Retry.until(
                 deps.vertx(),
-                Deadline.after(deadlineMs - SteadyClock.nowMs()),
+                deadline,
                 BACKOFF,
                 outcome -> outcome.succeeded() && outcome.result().mayRetry(),
                 retries -> attempt(request));
+    }
+
+    /** Returns the end offset of a leader that is sure that it has not been replaced. */
+    Future<Long> confirmedEnd(Deadline deadline) {
+        return send(NO_CHANGE, deadline)
+                .expecting(outcome -> outcome.response().isOk())
+                .map(WriteOutcome::endOffset);
     }
 
     private static int leader(ClusterImage image) {

@@ -89,7 +89,10 @@ public final class NodeRegistry implements SchemaRegistry {
                     .recover(failure -> failure instanceof RegistryException
                             ? onHost(host::catchUp).compose(current -> decide.get())
                             : Future.failedFuture(failure))
-                    .recover(failure -> Future.failedFuture(retriableIfCutOff(failure)))
+                    .recover(failure ->
+                            failure instanceof RegistryException it && it.error() == RegistryError.SCHEMA_NOT_FOUND
+                                    ? onHost(host::confirm).compose(current -> decide.get())
+                                    : Future.failedFuture(failure))
                     .map(RegistryDecision::response);
         }
         return onHost(host::refresh)
@@ -97,16 +100,6 @@ public final class NodeRegistry implements SchemaRegistry {
                 .compose(decision -> decision.writes()
                         ? onHost(() -> host.write(request)).onSuccess(response -> rights.audit(decision, response))
                         : Future.succeededFuture(decision.response()));
-    }
-
-    /** A node without a controller may have caught up with a leader that has been replaced, possibly with itself. */
-    private Throwable retriableIfCutOff(Throwable failure) {
-        return failure instanceof RegistryException it
-                        && it.error() == RegistryError.SCHEMA_NOT_FOUND
-                        && !deps.isUpToDate().getAsBoolean()
-                ? RegistryError.NO_LEADER.because(
-                        "This node has lost contact with the controller, and may lack new schemas; retry in a moment")
-                : failure;
     }
 
     /** Runs on the registry's context, and completes on the caller's. */

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.schemas;
 
+import io.tailrace.broker.time.Deadline;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.TopicImage;
-import io.tailrace.protocol.time.SteadyClock;
 import io.tailrace.schemas.registry.RegistryError;
 import io.tailrace.schemas.registry.RegistryRecord;
 import io.tailrace.schemas.registry.RegistryRequest;
@@ -25,7 +25,7 @@ final class RegistryHost {
     private static final long READ_BACK_MS = 5_000;
 
     /** The reader and the writer of {@code _schemas}. They are replaced if the topic is deleted and created again. */
-    private record Following(SchemaTail tail, CatchUps catchUps, SchemaWriter writer) {}
+    private record Following(SchemaTail tail, CatchUps catchUps, CatchUps confirmed, SchemaWriter writer) {}
 
     private final RegistryDependencies deps;
     private final RegistryWorkers workers;
@@ -54,6 +54,17 @@ final class RegistryHost {
         return current().map(it -> it.catchUps().catchUp()).orElseGet(Future::succeededFuture);
     }
 
+    /**
+     * Like {@link #catchUp}, but fails if this node or the leader lacks contact with the controller. Either may then
+     * have missed the election of another leader.
+     */
+    Future<Void> confirm() {
+        return deps.isUpToDate().getAsBoolean()
+                ? current().map(it -> it.confirmed().catchUp()).orElseGet(Future::succeededFuture)
+                : Future.failedFuture(RegistryError.NO_LEADER.because(
+                        "This node has lost contact with the controller, and may lack new schemas; retry in a moment"));
+    }
+
     /** Like {@link #catchUp}, but succeeds with the loaded state while the leader is unreachable. */
     Future<Void> refresh() {
         return current().map(it -> it.catchUps().refresh()).orElseGet(Future::succeededFuture);
@@ -64,12 +75,12 @@ final class RegistryHost {
      * include the change.
      */
     Future<RegistryResponse> write(RegistryRequest request) {
-        long deadlineMs = SteadyClock.nowMs() + WRITE_TIMEOUT_MS;
+        Deadline deadline = Deadline.after(WRITE_TIMEOUT_MS);
         return deps.topics()
                 .find(RegistryRecord.TOPIC)
                 .map(topic -> usable(topic.orElseThrow(() -> RegistryError.NO_LEADER.because(
                         "The topic " + RegistryRecord.TOPIC + " could not be created; retry in a moment"))))
-                .compose(topic -> leader.send(request, deadlineMs))
+                .compose(topic -> leader.send(request, deadline))
                 .compose(outcome -> current()
                         .map(it -> it.tail().reach(outcome.endOffset(), READ_BACK_MS))
                         .orElseGet(Future::succeededFuture)
@@ -123,7 +134,11 @@ final class RegistryHost {
         // written more.
         SchemaTail tail = new SchemaTail(deps, partition, 2 * RegistryWorkers.CAPACITY_BYTES);
         tail.follow();
-        return new Following(tail, new CatchUps(deps, tail), new SchemaWriter(deps, tail, workers));
+        return new Following(
+                tail,
+                new CatchUps(deps, tail),
+                new CatchUps(deps, tail, leader::confirmedEnd),
+                new SchemaWriter(deps, tail, workers));
     }
 
     Future<Void> stop() {

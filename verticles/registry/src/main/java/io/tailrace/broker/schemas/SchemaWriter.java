@@ -130,6 +130,11 @@ final class SchemaWriter {
     }
 
     private Future<WriteOutcome> commit(Change change, int leaderEpoch, RegistryDecision decision, long endOffset) {
+        if (decision.records().isEmpty() && !deps.isUpToDate().getAsBoolean()) {
+            // Without an append, nothing would show that this leader has been replaced.
+            return Future.succeededFuture(WriteOutcome.failed(
+                    RegistryError.NO_LEADER, "Node " + deps.nodeId() + " has lost contact with the controller", true));
+        }
         Future<WriteOutcome> outcome = Future.succeededFuture(new WriteOutcome(decision.response(), endOffset, false));
         for (List<RegistryRecord> batch : SchemaBatches.split(decision.records())) {
             outcome = outcome.compose(before -> before.response().isOk()
