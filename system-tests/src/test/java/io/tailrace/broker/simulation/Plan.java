@@ -152,6 +152,7 @@ record Plan(
             // Frequent steps and slow syncs, so that steps meet waiting requests and followers that are behind.
             case CLOCK_STEPS -> plain.with(CLOCK_STEP).with(new Pace(2, 300, 60, 100_000_000, 500_000));
             case HANGING_STORE -> plain.with(Feature.TIERING).with(new Sizes(100_000, 3, Sizes.PLAIN.localRetention));
+            case REPLACED_SCHEMA_LEADER -> plain.withNodes(5, random).with(Feature.SCHEMAS);
             default -> plain;
         };
     }
@@ -190,9 +191,7 @@ record Plan(
             case UNCHECKED_COORDINATOR_BATCH ->
                 with(Feature.IDLE_GROUPS).with(CHANGED_BIT, CHANGED_BIT, PAUSE).with(pace.withFaultGap(500));
             case RETENTION_BY_WALL_CLOCK -> with(CLOCK_STEP);
-            case VOTERS_IN_ONE_RACK ->
-                new Plan(scenario, features, faults, 5, racks(random), syncs, minInSync, sizes, pace)
-                        .with(Feature.RACKS);
+            case VOTERS_IN_ONE_RACK -> withNodes(5, random).with(Feature.RACKS);
             case GAP_TAKEN_FOR_DELETION ->
                 with(Feature.TIERING)
                         .with(STORE_OUTAGE, REMOVED_SEGMENTS)
@@ -214,6 +213,10 @@ record Plan(
         Set<Feature> more = EnumSet.of(added);
         more.addAll(features);
         return new Plan(scenario, more, faults, nodes, racks, syncs, minInSync, sizes, pace);
+    }
+
+    private Plan withNodes(int count, SplittableRandom random) {
+        return new Plan(scenario, features, faults, count, racks(random), syncs, minInSync, sizes, pace);
     }
 
     private Plan with(Sizes other) {

@@ -33,7 +33,9 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
         /** The remote store of tiered topics hangs. There is no other fault. */
         HANGING_STORE,
         /** Wall clocks step. There is no other fault. */
-        CLOCK_STEPS
+        CLOCK_STEPS,
+        /** The leader of the schemas is replaced, and neither it nor a node that reads from it learns of that. */
+        REPLACED_SCHEMA_LEADER
     }
 
     /** Returns the scenario of a seed. Each tenth seed is an overload. */

@@ -34,14 +34,21 @@ final class SchemaClient implements CheckingClient {
         return client.repeat(
                 workload::isRunning,
                 () -> registered.isEmpty() || client.random.nextInt(5) == 0
-                        ? register(workload.newValue())
+                        ? register(workload.newValue(), client.anyHost())
                         : check(client.anyHost(), client.pick(registered)));
     }
 
-    private Future<?> register(long value) {
+    /** Registers a schema at one node, and then reads it from another, until that one serves it. */
+    Future<?> registerAndRead(Host writer, Host reader) {
+        return register(workload.newValue(), writer)
+                .expecting(RegistryResponse::isOk)
+                .compose(response -> client.untilEachSucceeds(List.of(registered.getLast()), it -> check(reader, it)));
+    }
+
+    private Future<RegistryResponse> register(long value, Host host) {
         String schema = "{\"type\":\"fixed\",\"name\":\"n" + value + "\",\"size\":" + value + "}";
         String body = JsonObject.of("schema", schema).encode();
-        return ask(client.anyHost(), "POST", List.of("subjects", "s" + value, "versions"), body)
+        return ask(host, "POST", List.of("subjects", "s" + value, "versions"), body)
                 .onSuccess(response -> {
                     if (response.isOk()) {
                         registered.add(new Registered(new JsonObject(response.body()).getInteger("id"), schema));

@@ -10,12 +10,14 @@ import io.tailrace.log.TopicSettings;
 import io.tailrace.log.disk.SimDisk;
 import io.tailrace.log.journal.JournalFiles;
 import io.tailrace.protocol.time.SteadyClock;
+import io.tailrace.schemas.registry.RegistryRecord;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -90,6 +92,7 @@ public final class Simulation {
             }
             case CLOCK_STEPS -> stepClocks(scenario.durationMs());
             case HANGING_STORE -> hangStore(scenario.durationMs());
+            case REPLACED_SCHEMA_LEADER -> replaceSchemaLeader(scenario.durationMs());
         }
         checkRepairs();
         checkProgress();
@@ -184,6 +187,40 @@ public final class Simulation {
                         new TopicPartition(Topic.GROUP_METADATA_TOPIC_NAME, index), elapsedMs < 500 ? 1 : 0);
             }
             scheduler.runFor(5);
+        }
+    }
+
+    /** The reader is cut off so late that it still trusts its metadata when the controller replaces the leader. */
+    private void replaceSchemaLeader(long durationMs) {
+        Host controller = cluster.host(cluster.image().controllerId()).orElseThrow();
+        List<Host> others =
+                cluster.hosts().stream().filter(it -> !it.equals(controller)).toList();
+        Host leader = others.getFirst();
+        Host reader = others.getLast();
+        IntSupplier elected = () ->
+                cluster.image().partition(RegistryRecord.TOPIC, 0).orElseThrow().leader();
+        operator.reassign(
+                new TopicPartition(RegistryRecord.TOPIC, 0),
+                List.of(leader.id(), controller.id(), others.get(1).id()));
+        scheduler.runFor(2_000);
+        operator.electPreferredLeaders();
+        await("the schemas keep their leader", () -> elected.getAsInt() == leader.id() ? List.of() : List.of(""));
+        scheduler.runFor(2_000);
+
+        isolate(leader, reader, durationMs);
+        scheduler.runFor(2_000);
+        isolate(reader, leader, durationMs);
+        await("the leader is not replaced", 10, () -> elected.getAsInt() != leader.id() ? List.of() : List.of(""));
+        SchemaClient schemas = new SchemaClient(workload, new Client(cluster));
+        await("a new schema is not served", () -> schemas.registerAndRead(controller, reader), List::of);
+    }
+
+    private void isolate(Host host, Host except, long durationMs) {
+        for (Host other : cluster.hosts()) {
+            if (!other.equals(host) && !other.equals(except)) {
+                scheduler.afterMs(durationMs, cluster.network.cut(host.id(), other.id()));
+                scheduler.afterMs(durationMs, cluster.network.cut(other.id(), host.id()));
+            }
         }
     }
 

@@ -101,6 +101,14 @@ class SimulationTest {
         assertThat(isReached).isTrue();
     }
 
+    @Test
+    void aReplacedLeaderMakesNoNodeDenyANewSchema() {
+        Report report =
+                SIMULATOR.run(new Scenario(Scenario.Kind.REPLACED_SCHEMA_LEADER, 1, 10_000, Mistake.NONE), directory);
+
+        assertThat(report.violations()).as(() -> describe(report)).isEmpty();
+    }
+
     /** Aiven's issue 820. */
     @Test
     @Tag("cluster")
