@@ -103,10 +103,8 @@ final class FaultInjector {
                 yield after(durationMs, () -> cluster.network.setBandwidth(host.id(), Plan.NETWORK_BYTES_PER_SECOND));
             }
             case SLOW_DISK -> {
-                host.disk().setSpeed(200_000, TimeUnit.MILLISECONDS.toNanos(20 + random.nextInt(1_000)));
-                yield after(durationMs, () -> host.disk()
-                        .setSpeed(
-                                Plan.DISK_BYTES_PER_SECOND, cluster.plan.pace().diskLatencyNanos()));
+                host.disk().slowDown(200_000, TimeUnit.MILLISECONDS.toNanos(20 + random.nextInt(1_000)), durationMs);
+                yield scheduler.sleep(durationMs);
             }
             case FULL_DISK -> {
                 host.expectFailure();

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A {@link SimDisk} with latency and limited bandwidth. Writes go to the page cache. A sync blocks its thread until the
@@ -22,6 +23,9 @@ public final class TimedDisk implements Disk {
     private SimDisk disk = new SimDisk();
     private long bytesPerSecond;
     private long latencyNanos;
+    private long slowBytesPerSecond;
+    private long slowLatencyNanos;
+    private long slowUntilNanos;
     private long busyUntilNanos;
     private long syncsUntilStall = Long.MAX_VALUE;
 
@@ -33,6 +37,16 @@ public final class TimedDisk implements Disk {
     public void setSpeed(long bytesPerSecond, long latencyNanos) {
         this.bytesPerSecond = bytesPerSecond;
         this.latencyNanos = latencyNanos;
+    }
+
+    /**
+     * Lowers the speed for a while. The disk keeps the end itself, because no timer fires during a task, whose syncs
+     * may take much longer.
+     */
+    public void slowDown(long bytesPerSecond, long latencyNanos, long durationMs) {
+        slowBytesPerSecond = bytesPerSecond;
+        slowLatencyNanos = latencyNanos;
+        slowUntilNanos = scheduler.nowNanos() + TimeUnit.MILLISECONDS.toNanos(durationMs);
     }
 
     /** Returns the content, whose use takes no time. */
@@ -60,9 +74,12 @@ public final class TimedDisk implements Disk {
             scheduler.current().hang();
         }
         requireRunning();
-        long nanos =
-                latencyNanos / 2 + scheduler.noise().nextLong(latencyNanos) + bytes * 1_000_000_000 / bytesPerSecond;
-        busyUntilNanos = Math.max(busyUntilNanos, scheduler.nowNanos()) + nanos;
+        busyUntilNanos = Math.max(busyUntilNanos, scheduler.nowNanos());
+        boolean isSlow = busyUntilNanos < slowUntilNanos;
+        long latency = isSlow ? slowLatencyNanos : latencyNanos;
+        busyUntilNanos += latency / 2
+                + scheduler.noise().nextLong(latency)
+                + bytes * 1_000_000_000 / (isSlow ? slowBytesPerSecond : bytesPerSecond);
         scheduler.spend(busyUntilNanos - scheduler.nowNanos());
     }
 
