@@ -19,16 +19,18 @@ final class RetentionPass {
     /** Returns the number of deleted segments. */
     static int run(LogState log, LogConfig.RetentionConfig retention, long highWatermark, long nowMs) {
         Segments segments = log.loaded().segments();
-        List<RetainedSegment> retained = describe(log, nowMs);
-        int count = RetentionPolicy.deletable(
-                retained,
-                retention,
-                log.logStartOffset(),
-                highWatermark,
-                log.shard().timestamp(nowMs));
+        int count;
+        do {
+            count = RetentionPolicy.deletable(
+                    describe(log, nowMs),
+                    retention,
+                    log.logStartOffset(),
+                    highWatermark,
+                    log.shard().timestamp(nowMs));
+        } while (retention.deletes() && retention.retentionMs() >= 0 && correctsTimestamp(segments, count));
         // If the active segment has expired too, an empty one replaces it. That takes space, so a full disk must not
         // keep the older segments, whose deletion frees some.
-        if (count == retained.size() && !LogState.ifSpace(() -> segments.roll(segments.endOffset(), nowMs))) {
+        if (count == segments.all().size() && !LogState.ifSpace(() -> segments.roll(segments.endOffset(), nowMs))) {
             count--;
         }
         if (count > 0 && !LogState.ifSpace(segments.all().get(count)::createFile)) {
@@ -39,6 +41,11 @@ final class RetentionPass {
         }
         segments.dropOldest(count);
         return count;
+    }
+
+    /** Checks the timestamps of the segments to delete, and of the first one to keep. Returns true if one was wrong. */
+    private static boolean correctsTimestamp(Segments segments, int count) {
+        return segments.all().stream().limit(count + 1L).anyMatch(Segment::checkMaxTimestamp);
     }
 
     static List<RetainedSegment> describe(LogState log, long nowMs) {

@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.log.disk.SimDisk;
 import io.tailrace.log.producer.TransactionTerms;
 import io.tailrace.log.retention.RetainedSegment;
+import io.tailrace.protocol.record.BatchLayout;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -41,6 +43,35 @@ class RetentionTest {
         assertThat(log.sizeBytes()).isZero();
         write(log, 1_300);
         assertThat(Logs.values(log, 2, 3, 1000)).containsExactly("v1300");
+    }
+
+    /** Each bit of the index's only entry, and of the timestamp in the header of the batch that it names. */
+    @Test
+    void noChangedBitMovesTheExpiryOfASegment() {
+        long newestMs = 1_800_000_000_000L;
+        PartitionLog log = log("retention.ms", "1000", TopicSettings.INTERNAL_SEGMENT_BYTES, "200");
+        write(log, newestMs - 10);
+        long timestampBit = 8 * (log.sizeBytes() + BatchLayout.MAX_TIMESTAMP);
+        write(log, newestMs);
+        write(log, newestMs + 10);
+        shard.close();
+
+        for (int bit = 0; bit < 96 + 64; bit++) {
+            SimDisk damaged = disk.afterCrash(new Random(1));
+            damaged.flipBit(
+                    FILES.resolve("00000000000000000000" + (bit < 96 ? ".timeindex" : ".log")),
+                    bit < 96 ? bit : timestampBit + bit - 96);
+            PartitionLog again = Logs.open(damaged, Path.of("/data"), log.config())
+                    .partition(PARTITION)
+                    .orElseThrow();
+
+            assertThat(again.deleteOldSegments(newestMs + 1_000, 3))
+                    .as("bit %d", bit)
+                    .isZero();
+            assertThat(again.deleteOldSegments(newestMs + 1_001, 3))
+                    .as("bit %d", bit)
+                    .isEqualTo(1);
+        }
     }
 
     @Test

@@ -50,6 +50,10 @@ public final class Segment {
     private long firstTimestampMs = -1;
     private long maxTimestampMs = -1;
     private long maxTimestampOffset = -1;
+
+    /** True until the greatest timestamp, which came from the time index, has been compared with the batches. */
+    private boolean isMaxTimestampUnchecked;
+
     private int bytesSinceIndexEntry;
 
     /** Returns a new segment, which has no file yet. */
@@ -206,9 +210,7 @@ public final class Segment {
 
     /** Indexes the next batch, and advances the segment's size and end offset. */
     void index(RecordBatchView batch, int indexIntervalBytes) {
-        // Ignore the timestamps of the empty batches that compaction leaves, so that a search by time never ends at a
-        // batch without records.
-        if (batch.maxTimestamp() > maxTimestampMs && batch.recordCount() > 0) {
+        if (isNewest(batch, maxTimestampMs)) {
             maxTimestampMs = batch.maxTimestamp();
             maxTimestampOffset = batch.lastOffset();
         }
@@ -411,6 +413,64 @@ public final class Segment {
         int last = times.file().count() - 1;
         maxTimestampMs = last < 0 ? -1 : times.timestampAt(last);
         maxTimestampOffset = last < 0 ? -1 : times.offsetAt(last);
+        isMaxTimestampUnchecked = last >= 0;
+    }
+
+    /**
+     * Corrects {@link #maxTimestampMs} if the batches contradict the time index, which has no checksum. Only the first
+     * call reads anything, usually two headers.
+     *
+     * @return true if the timestamp has changed
+     */
+    public boolean checkMaxTimestamp() {
+        long indexedMs = maxTimestampMs;
+        try {
+            if (isMaxTimestampUnchecked && isMaxTimestampRefuted()) {
+                scanMaxTimestamp();
+            }
+        } catch (StorageException e) {
+            // Reads and the scrub report a corrupt segment. It must still expire.
+            if (e.kind() != Kind.CORRUPT) {
+                throw e;
+            }
+        }
+        isMaxTimestampUnchecked = false;
+        return maxTimestampMs != indexedMs;
+    }
+
+    /** Returns true if the indexed batch has another timestamp, or the last batch a later one, and is intact. */
+    private boolean isMaxTimestampRefuted() {
+        BatchCursor cursor = resources.cursor();
+        if (find(maxTimestampOffset) == sizeBytes) {
+            return true;
+        }
+        boolean differs = cursor.batch().maxTimestamp() != maxTimestampMs
+                || (find(endOffset - 1) < sizeBytes && isNewest(cursor.batch(), maxTimestampMs));
+        if (!differs) {
+            return false;
+        }
+        RecordBatchView witness = cursor.wholeBatch();
+        return witness.computeCrc() == witness.crc();
+    }
+
+    private void scanMaxTimestamp() {
+        long timestampMs = -1;
+        long offset = -1;
+        BatchCursor cursor = resources.cursor();
+        cursor.start(log, 0, sizeBytes);
+        while (cursor.next()) {
+            if (isNewest(cursor.batch(), timestampMs)) {
+                timestampMs = cursor.batch().maxTimestamp();
+                offset = cursor.batch().lastOffset();
+            }
+        }
+        maxTimestampMs = timestampMs;
+        maxTimestampOffset = offset;
+    }
+
+    /** Ignores the empty batches that compaction leaves, so that a search by time never ends at a batch without records. */
+    private static boolean isNewest(RecordBatchView batch, long maxTimestampMs) {
+        return batch.maxTimestamp() > maxTimestampMs && batch.recordCount() > 0;
     }
 
     /**
