@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  *
  * <p>This happens for four reasons. Each restore point adds a small extent to a quiet partition, so 16 small extents
  * of one level are merged into one of the next level. A compacted log is uploaded again when its backup has doubled in
- * size. Damaged objects are replaced. And a range that was skipped is filled when the cluster has its records again.
+ * size, or has many small extents. Damaged objects are replaced. And a range that was skipped is filled when the cluster has its records again.
  *
  * @param level the merge level of the new extents; {@link Extent#FINAL} if the range is the whole log
  * @param begunMs the start time; none of the new objects is older
@@ -27,6 +27,9 @@ record Rewrite(long from, long to, int level, long begunMs, List<Extent> uploade
     private static final int MERGE_FACTOR = 16;
     private static final int EXTENTS_SEARCHED = 8 * MERGE_FACTOR;
     private static final long SMALL_BYTES = 16 << 20;
+
+    /** This many extents use up the slack of a compacted log. Those that compaction has overtaken are never merged. */
+    private static final int EXTENTS_PER_SLACK = 128;
 
     /** No merge reaches this level, so it marks the extents that fill a skipped range. */
     private static final int FILL_LEVEL = 100;
@@ -39,7 +42,8 @@ record Rewrite(long from, long to, int level, long begunMs, List<Extent> uploade
      * @param localFrom earlier records are not merged, because they may have to be downloaded from the remote store
      */
     static Optional<Rewrite> due(PartitionCopy copy, boolean isCompacted, long slackBytes, long localFrom, long nowMs) {
-        if (isCompacted && copy.bytes() > 2 * copy.wholeBytes() + slackBytes) {
+        long chargedBytes = copy.bytes() + copy.extents().size() * slackBytes / EXTENTS_PER_SLACK;
+        if (isCompacted && chargedBytes > 2 * copy.wholeBytes() + slackBytes) {
             return Optional.of(new Rewrite(copy.start(), copy.end(), Extent.FINAL, nowMs, List.of()));
         }
         List<Extent> extents = copy.extents();
