@@ -338,7 +338,7 @@ final class BackupRun {
             return;
         }
         boolean beginsAtSourceOffset = copy == null
-                && cut.image().topic(key.topicId()).flatMap(ImportState::of).isPresent();
+                && (cut.image().topic(key.topicId()).flatMap(ImportState::of).isPresent() || isAttached(key, cut));
         if (!beginsAtSourceOffset) {
             String partition = key.topicPartition().toString();
             incidents.add(new Incident(Incident.Kind.RECORDS_MISSED, partition, saved, logStart - 1, timeMs));
@@ -487,6 +487,11 @@ final class BackupRun {
         if (!results.failures().isEmpty()) {
             throw new IOException(results.failures().getFirst());
         }
+    }
+
+    private static boolean isAttached(PartitionKey key, ClusterCut cut) {
+        return cut.image().remote().log(key.topicId(), key.partition()) instanceof RemoteLog remote
+                && !remote.origins().isEmpty();
     }
 
     private static long remoteEnd(PartitionKey key, ClusterCut cut) {

@@ -141,6 +141,16 @@ final class BackupDriverTest {
     }
 
     @Test
+    void aLateBackupMissesNothingBeforeTheStartOfAnAttachedTopic() {
+        logs.create("attached");
+        logs.attach("attached", 100);
+        nowMs += 10 * ModelCluster.INTERVAL_MS;
+
+        assertThat(next(cluster)).isEmpty();
+        assertThat(incidents()).isEmpty();
+    }
+
+    @Test
     void reportsRecordsThatWereDeletedWhileTheStoreFailedUntilTheOperatorClearsThem() {
         logs.appendToAll();
         logs.expire("b");

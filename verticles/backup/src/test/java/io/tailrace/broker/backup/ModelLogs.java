@@ -7,6 +7,7 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ImageBuilder;
 import io.tailrace.cluster.metadata.MetadataRecord;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -121,6 +122,17 @@ final class ModelLogs implements LeaderLogs {
                 List.of(new MetadataRecord.TopicCreated(
                         name, id, List.of(PartitionImage.created(0, List.of(1))), settings)));
         logs.put(new PartitionKey(id, name, 0), new Log());
+    }
+
+    /** Makes a topic the continuation of another cluster's, whose records below {@code offset} are gone. */
+    void attach(String topic, int offset) {
+        Log log = logs.get(key(topic));
+        IntStream.range(0, offset).forEach(i -> log.history.add(new Entry(i, log.epoch, 0, nextValue++)));
+        log.start = offset;
+        RemoteLog.Origin origin = new RemoteLog.Origin(new Uuid(1, 1), new Uuid(2, 2), 0, offset);
+        RemoteLog remote = new RemoteLog(0, offset, offset, -1, List.of(), List.of(origin));
+        image = ImageBuilder.apply(
+                image, List.of(new MetadataRecord.RemoteLogChanged(key(topic).topicId(), 0, remote)));
     }
 
     ClusterCut cut() {
