@@ -6,17 +6,16 @@ import io.tailrace.support.Minio;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.EnumMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -65,8 +64,8 @@ final class Levels {
     }
 
     /**
-     * Measures the witness's process, the disks of all nodes, and the buckets. The histogram of the heap goes to a file, so
-     * that a leak can be traced.
+     * Measures the witness's process, the disks of all nodes, and the buckets. The histogram of the heap and the open files go
+     * to a file, so that a leak can be traced.
      */
     static Map<Gauge, Long> measure(SecuredCluster cluster, Minio minio, Path histogram) throws Exception {
         Path commands = Files.writeString(histogram, "VM.native_memory summary scale=KB\nGC.class_histogram\n");
@@ -76,10 +75,14 @@ final class Levels {
                 .timeout(Duration.ofMinutes(2))
                 .run()
                 .output();
-        Files.writeString(histogram, printed);
+        List<Path> open = openFiles(pid);
+        Files.writeString(
+                histogram, printed + open.stream().map(Path::toString).sorted().collect(Collectors.joining("\n")));
         String metrics = cluster.get(NodeFaults.WITNESS, "/metrics");
-        long otherFiles = ClusterStatus.metric(metrics, "process_files_open_files")
-                - openDataFiles(pid, cluster.processes.data(NodeFaults.WITNESS));
+        // Segments come and go, so both counts come from one listing if there is one.
+        long otherFiles = open.isEmpty()
+                ? ClusterStatus.metric(metrics, "process_files_open_files")
+                : open.size() - countExisting(open, cluster.processes.data(NodeFaults.WITNESS));
         Collection<Long> tiered = minio.list(SecuredCluster.REMOTE_BUCKET).values();
         Collection<Long> backup = minio.list(SecuredCluster.BACKUP_BUCKET).values();
         Map<Gauge, Long> sample = new EnumMap<>(Gauge.class);
@@ -113,14 +116,23 @@ final class Levels {
         return sample;
     }
 
-    /** Counts the existing files below {@code data} that the process has open. Returns 0 on systems without /proc. */
-    private static long openDataFiles(String pid, Path data) throws IOException {
-        Path root = data.toRealPath();
-        Set<Path> open = new HashSet<>();
+    /** Returns the target of each handle of a process, or nothing on systems without /proc. */
+    private static List<Path> openFiles(String pid) throws IOException {
+        List<Path> open = new ArrayList<>();
         for (File handle : Objects.requireNonNullElse(new File("/proc/" + pid + "/fd").listFiles(), new File[0])) {
-            open.add(handle.getCanonicalFile().toPath());
+            try {
+                open.add(Files.readSymbolicLink(handle.toPath()));
+            } catch (NoSuchFileException closedMeanwhile) {
+                continue;
+            }
         }
+        return open;
+    }
+
+    private static long countExisting(List<Path> open, Path data) throws IOException {
+        Path root = data.toRealPath();
         return open.stream()
+                .distinct()
                 .filter(it -> it.startsWith(root) && Files.exists(it))
                 .count();
     }
