@@ -438,7 +438,10 @@ public final class Segment {
         return maxTimestampMs != indexedMs;
     }
 
-    /** Returns true if the indexed batch has another timestamp, or the last batch a later one, and is intact. */
+    /**
+     * Returns true if the last entry of the time index is wrong: its batch is missing or has a different timestamp, or
+     * the segment's last batch is newer. A batch with an invalid CRC does not count, because it is the damaged part.
+     */
     private boolean isMaxTimestampRefuted() {
         BatchCursor cursor = resources.cursor();
         if (find(maxTimestampOffset) == sizeBytes) {
@@ -468,7 +471,10 @@ public final class Segment {
         maxTimestampOffset = offset;
     }
 
-    /** Ignores the empty batches that compaction leaves, so that a search by time never ends at a batch without records. */
+    /**
+     * Returns true if the batch raises the max timestamp. The empty batches that compaction leaves do not, so that a
+     * search by time never ends at a batch without records.
+     */
     private static boolean isNewest(RecordBatchView batch, long maxTimestampMs) {
         return batch.maxTimestamp() > maxTimestampMs && batch.recordCount() > 0;
     }

@@ -40,8 +40,8 @@ public final class TimedDisk implements Disk {
     }
 
     /**
-     * Lowers the speed for a while. The disk keeps the end itself, because no timer fires during a task, whose syncs
-     * may take much longer.
+     * Lowers the speed for {@code durationMs}. Each sync checks the deadline, because a timer cannot fire in the middle
+     * of a task, and one task may run hundreds of syncs.
      */
     public void slowDown(long bytesPerSecond, long latencyNanos, long durationMs) {
         slowBytesPerSecond = bytesPerSecond;

@@ -28,7 +28,10 @@ record Rewrite(long from, long to, int level, long begunMs, List<Extent> uploade
     private static final int EXTENTS_SEARCHED = 8 * MERGE_FACTOR;
     private static final long SMALL_BYTES = 16 << 20;
 
-    /** This many extents use up the slack of a compacted log. Those that compaction has overtaken are never merged. */
+    /**
+     * Limits the number of small extents of a compacted log, by charging each this fraction of {@code slackBytes}.
+     * Extents cannot be merged once their offsets have been compacted, so they would otherwise accumulate.
+     */
     private static final int EXTENTS_PER_SLACK = 128;
 
     /** No merge reaches this level, so it marks the extents that fill a skipped range. */

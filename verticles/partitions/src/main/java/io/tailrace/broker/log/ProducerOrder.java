@@ -35,7 +35,7 @@ final class ProducerOrder {
     private final RecordBatchView view = new RecordBatchView();
     private final BooleanSupplier inTouch;
 
-    /** @param inTouch returns false while the controller may have replaced this node without its knowledge */
+    /** @param inTouch returns false while this node has no contact with the controller, and so may be a stale leader */
     ProducerOrder(BooleanSupplier inTouch) {
         this.inTouch = inTouch;
     }

@@ -45,7 +45,7 @@ final class CatchUps {
     private @Nullable Promise<Void> next;
     private @Nullable Outage outage;
 
-    /** Gets the end offset from the leader's log, which needs no controller. */
+    /** Creates an instance that gets the end offset by ListOffsets, which also works while there is no controller. */
     CatchUps(RegistryDependencies deps, SchemaTail tail) {
         this(deps, tail, deadline -> committedEnd(deps, tail, deadline));
     }

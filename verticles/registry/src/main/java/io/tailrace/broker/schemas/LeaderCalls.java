@@ -34,7 +34,7 @@ final class LeaderCalls {
     private static final Backoff BACKOFF = Backoff.fixed(100);
     private static final long REPLY_MS = SchemaWriter.TIMEOUT_MS + 2_000;
 
-    /** A request that changes nothing, and that leaders of all releases understand. */
+    /** A read-only request, sent only for the end offset in its reply. Earlier releases have no request for that. */
     private static final RegistryRequest NO_CHANGE = new RegistryRequest("GET", List.of("config"), Map.of(), "", true);
 
     private final RegistryDependencies deps;
@@ -67,7 +67,7 @@ final class LeaderCalls {
                 retries -> attempt(request));
     }
 
-    /** Returns the end offset of a leader that is sure that it has not been replaced. */
+    /** Asks the leader for its log end offset. Fails if it has lost contact with the controller, and so may be stale. */
     Future<Long> confirmedEnd(Deadline deadline) {
         return send(NO_CHANGE, deadline)
                 .expecting(outcome -> outcome.response().isOk())
