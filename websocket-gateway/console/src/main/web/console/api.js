@@ -31,6 +31,7 @@ export function api(path, { query, ...options } = {}) {
 
 export async function ask(url, { method = 'GET', body, signal }) {
   let response;
+  let text;
   try {
     response = await fetch(url, {
       method,
@@ -38,11 +39,18 @@ export async function ask(url, { method = 'GET', body, signal }) {
       headers: body ? { 'content-type': 'application/json' } : {},
       body: body && JSON.stringify(body),
     });
+    text = await response.text();
   } catch (lost) {
     if (signal?.aborted) throw lost;
     throw new ApiError(0);
   }
-  const answer = await response.json().catch(() => ({}));
+  let answer = {};
+  try {
+    if (text !== '') answer = JSON.parse(text);
+  } catch {
+    // A proxy sends its errors and its login page as HTML. For an error, the status says enough.
+    if (response.ok) throw new ApiError(response.status, { code: 'not-json', text: 'The response is not JSON. If a proxy asks for a login, reload the page.' });
+  }
   if (response.status === 401) throw new ApiError(401, { code: 'not-logged-in', text: 'Your login has ended. Reload the page to log in again.' });
   if (!response.ok) throw new ApiError(response.status, 'error_code' in answer ? { code: answer.error_code, text: answer.message } : answer);
   return answer;

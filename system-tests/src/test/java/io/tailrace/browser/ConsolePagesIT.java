@@ -299,6 +299,26 @@ final class ConsolePagesIT {
         assertThat(inherited).isEqualTo(0L);
     }
 
+    /** A page that is left aborts its requests, which can happen between the headers and the body of a response. */
+    @Test
+    void aResponseThatCannotBeReadIsAFailure() {
+        open("/groups");
+        Object outcomes = browser.later(
+                """
+                const done = arguments[0];
+                import('/console/api.js').then(async ({ ask, nodeUrl }) => {
+                  const outcome = (response) => response.then(JSON.stringify, (failure) => failure.code === 'not-json' ? failure.code : failure.name);
+                  const abort = new AbortController();
+                  const original = fetch;
+                  window.fetch = (...request) => original(...request).finally(() => abort.abort());
+                  const aborted = outcome(ask(nodeUrl('v1/admin/topics'), { signal: abort.signal }));
+                  window.fetch = original;
+                  done([await aborted, await outcome(ask(nodeUrl('client.js'), {}))]);
+                });
+                """);
+        assertThat(outcomes).isEqualTo(List.of("AbortError", "not-json"));
+    }
+
     @Test
     void aRefreshLeavesFocusAndSelectionWhereTheyAre() {
         open("/topics");
