@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.command;
 
+import io.vertx.core.VertxException;
 import java.io.IOException;
 import java.util.Objects;
 
@@ -15,7 +16,9 @@ final class Explanation {
             cause = cause.getCause();
         }
         String message = Objects.requireNonNullElse(cause.getMessage(), "");
-        boolean readable = cause.getClass() == IOException.class && !message.isEmpty();
+        // Future.failedFuture(String) wraps its message in a VertxException.
+        boolean readable =
+                (cause.getClass() == IOException.class || cause instanceof VertxException) && !message.isEmpty();
         return readable ? message : cause.getClass().getSimpleName() + (message.isEmpty() ? "" : ": " + message);
     }
 }
