@@ -30,8 +30,9 @@ import java.util.function.Supplier;
  * state is confined to this verticle's event loop.
  */
 public final class RemoteReader extends VerticleBase implements RemoteStore {
+    static final long TICK_MS = 2_000;
+
     private static final int THREADS = 8;
-    private static final long TICK_MS = 2_000;
 
     /** An unused download is evicted after this time. It holds a file and disk space, even if its topic was deleted. */
     private static final long MAX_IDLE_MS = 300_000;

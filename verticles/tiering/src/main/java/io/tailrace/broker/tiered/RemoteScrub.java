@@ -22,6 +22,12 @@ final class RemoteScrub {
 
     private static final long BYTES_PER_MS = 1_000;
 
+    /** A smaller object counts as this size, which limits the requests to the store. */
+    private static final long MIN_OBJECT_BYTES = 100_000;
+
+    /** The scrub may catch up on this much unused time, so that it keeps its rate between two ticks. */
+    private static final long MAX_CREDIT_MS = RemoteReader.TICK_MS;
+
     /** Offsets of a partition that this pass has yet to read. */
     private record Range(PartitionKey partition, long from, long toExclusive) {}
 
@@ -43,7 +49,7 @@ final class RemoteScrub {
         return SteadyClock.nowMs() + sweeps * Math.min(settings.sweepIntervalMs(), Long.MAX_VALUE / 2 / sweeps);
     }
 
-    /** Reads at most one object. */
+    /** Starts to read the next object, unless a read is in flight or the rate is used up. */
     void tick() {
         ClusterImage image = dependencies.metadata().image();
         if (pass.isEmpty() && SteadyClock.nowMs() >= nextPassMs) {
@@ -79,12 +85,12 @@ final class RemoteScrub {
     }
 
     private void read(Range range, RemoteLog log, long offset) {
-        long startMs = SteadyClock.nowMs();
+        long startMs = Math.max(nextReadMs, SteadyClock.nowMs() - MAX_CREDIT_MS);
         long bytesBefore = checker.verifiedBytes();
         nextReadMs = Long.MAX_VALUE;
         checker.check(range.partition(), offset, true).onSuccess(end -> {
             // Other checks count too, so the scrub yields to them.
-            nextReadMs = startMs + (checker.verifiedBytes() - bytesBefore) / BYTES_PER_MS + 1;
+            nextReadMs = startMs + Math.max(MIN_OBJECT_BYTES, checker.verifiedBytes() - bytesBefore) / BYTES_PER_MS;
             // Damage is skipped, because ObjectChecker returns to it. After any other failure the object is read later.
             long next = dependencies
                     .status()
@@ -93,6 +99,9 @@ final class RemoteScrub {
                     .map(ObjectHealth.Damage::endOffset)
                     .orElse(end);
             pass.addLast(new Range(range.partition(), next, range.toExclusive()));
+            if (next > offset) {
+                tick();
+            }
         });
     }
 }

@@ -9,9 +9,12 @@ import io.tailrace.broker.store.Secrets;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.RemoteChange;
 import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.metadata.RemoteSpan;
+import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.log.disk.RealDisk;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -60,6 +63,30 @@ final class ObjectCheckerTest {
         });
     }
 
+    @Test
+    void theScrubReadsManySmallObjectsInOneTick(Vertx vertx, VertxTestContext test) throws IOException {
+        DirectoryStore store = new DirectoryStore(dir, 60_000);
+        Metadata metadata = upload(store, 10);
+        long totalBytes = metadata.image().remote().log(KEY.topicId(), 0).spans().stream()
+                .mapToLong(RemoteSpan::bytes)
+                .sum();
+        TieringDependencies dependencies = new TieringDependencies(
+                1, new Bus(vertx, 1, 1), metadata, null, null, () -> store, null, new TieringStatus(), null);
+        TieringSettings settings = new TieringSettings(null, NO_SECRET, 60_000, dir, dir, 0, 0, 60_000, 0, 0);
+
+        vertx.runOnContext(begun -> {
+            StoreThreads threads = new StoreThreads(vertx, "checks", ObjectChecker.THREADS, store, NO_SECRET);
+            ObjectChecker checker = new ObjectChecker(vertx, settings, dependencies, threads, new RealDisk());
+            new RemoteScrub(settings, dependencies, checker).tick();
+            vertx.setPeriodic(10, timer -> {
+                if (checker.verifiedBytes() >= totalBytes) {
+                    vertx.cancelTimer(timer);
+                    threads.close().onComplete(test.succeedingThenComplete());
+                }
+            });
+        });
+    }
+
     private Metadata upload(DirectoryStore store, int objects) throws IOException {
         ClusterFolder folder = new ClusterFolder(store, STORE_ID, NO_SECRET);
         folder.create();
@@ -69,12 +96,14 @@ final class ObjectCheckerTest {
             log = log.append(add.object(), add.lastEpoch());
         }
         ClusterImage empty = ClusterImage.empty("cluster");
+        TopicImage topic =
+                new TopicImage("events", KEY.topicId(), List.of(PartitionImage.created(0, List.of(1))), Map.of());
         return new Metadata(new ClusterImage(
                 "cluster",
                 1,
                 1,
-                Map.of(),
-                Map.of(),
+                Map.of(topic.name(), topic),
+                Map.of(topic.id(), topic.name()),
                 Map.of(),
                 Map.of(),
                 Map.of(),
