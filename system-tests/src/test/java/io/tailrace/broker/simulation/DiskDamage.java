@@ -9,6 +9,7 @@ import io.tailrace.protocol.record.RecordBatchView;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -25,8 +26,14 @@ final class DiskDamage {
     private static final int MARKER_TYPE_FROM_END = 9;
     private static final int MAX_BITS_AT_ONCE = 4;
 
-    /** @param offset the base offset of the damaged batch, or -1 */
-    private record ChangedByte(Path file, long bit, byte value, long offset) {
+    /** A repaired and compacted segment has the same name, and can have any single byte of the damaged one by chance. */
+    private static final int COMPARED_BYTES = 16;
+
+    /**
+     * @param bytes the changed byte and those before it, in hexadecimal
+     * @param offset the base offset of the damaged batch, or -1
+     */
+    private record ChangedByte(Path file, long bit, String bytes, long offset) {
 
         long position() {
             return bit / 8;
@@ -120,7 +127,7 @@ final class DiskDamage {
         disk().flipBit(file, bit);
         // A directory that was set aside is no replica any more, so nothing repairs it.
         if (isSegment && !file.getParent().toString().endsWith("-stray")) {
-            inSegments.add(new ChangedByte(file, bit, read(file, bit / 8), offset));
+            inSegments.add(new ChangedByte(file, bit, bytesUpTo(file, bit / 8), offset));
         }
     }
 
@@ -248,7 +255,7 @@ final class DiskDamage {
         inSegments.removeIf(it -> victim.isRetired()
                 || !disk().exists(it.file)
                 || disk().size(it.file) <= it.position()
-                || read(it.file, it.position()) != it.value);
+                || !bytesUpTo(it.file, it.position()).equals(it.bytes));
         return inSegments.stream().map(ChangedByte::toString).toList();
     }
 
@@ -267,11 +274,11 @@ final class DiskDamage {
         return first.isPresent() && cluster.oracle.isOnlyAt(victim, partition, first.getAsLong());
     }
 
-    private byte read(Path path, long position) {
+    private String bytesUpTo(Path path, long position) {
         try (DiskFile file = disk().open(path, Disk.OpenMode.READ)) {
-            ByteBuffer bytes = ByteBuffer.allocate(1);
-            file.read(bytes, position);
-            return bytes.get(0);
+            ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(COMPARED_BYTES, position + 1));
+            file.read(bytes, position + 1 - bytes.capacity());
+            return HexFormat.of().formatHex(bytes.array());
         }
     }
 }
