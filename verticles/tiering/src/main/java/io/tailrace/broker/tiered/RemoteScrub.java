@@ -25,8 +25,8 @@ final class RemoteScrub {
     /** A smaller object counts as this size, which limits the requests to the store. */
     private static final long MIN_OBJECT_BYTES = 100_000;
 
-    /** The scrub may catch up on this much unused time, so that it keeps its rate between two ticks. */
-    private static final long MAX_CREDIT_MS = RemoteReader.TICK_MS;
+    /** A burst may use the quota of this much idle time, so that the scrub reaches its rate limit despite slow ticks. */
+    private static final long MAX_BURST_MS = RemoteReader.TICK_MS;
 
     /** Offsets of a partition that this pass has yet to read. */
     private record Range(PartitionKey partition, long from, long toExclusive) {}
@@ -49,7 +49,7 @@ final class RemoteScrub {
         return SteadyClock.nowMs() + sweeps * Math.min(settings.sweepIntervalMs(), Long.MAX_VALUE / 2 / sweeps);
     }
 
-    /** Starts to read the next object, unless a read is in flight or the rate is used up. */
+    /** Starts to read the next object, unless a read is in flight or the rate limit is reached. */
     void tick() {
         ClusterImage image = dependencies.metadata().image();
         if (pass.isEmpty() && SteadyClock.nowMs() >= nextPassMs) {
@@ -85,7 +85,7 @@ final class RemoteScrub {
     }
 
     private void read(Range range, RemoteLog log, long offset) {
-        long startMs = Math.max(nextReadMs, SteadyClock.nowMs() - MAX_CREDIT_MS);
+        long startMs = Math.max(nextReadMs, SteadyClock.nowMs() - MAX_BURST_MS);
         long bytesBefore = checker.verifiedBytes();
         nextReadMs = Long.MAX_VALUE;
         checker.check(range.partition(), offset, true).onSuccess(end -> {
