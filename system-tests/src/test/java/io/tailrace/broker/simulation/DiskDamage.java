@@ -124,7 +124,13 @@ final class DiskDamage {
                 + disk().size(file) + " in " + file);
         cluster.oracle.onDamage(victim);
         long offset = isSegment ? offsetAt(file, bit / 8) : -1;
+        List<ChangedByte> earlier = inSegments.stream()
+                .filter(it -> it.file.equals(file) && !isRepaired(it))
+                .toList();
         disk().flipBit(file, bit);
+        // The new bit may lie among the bytes by which earlier damage is recognised.
+        inSegments.replaceAll(it ->
+                earlier.contains(it) ? new ChangedByte(file, it.bit, bytesUpTo(file, it.position()), it.offset) : it);
         // A directory that was set aside is no replica any more, so nothing repairs it.
         if (isSegment && !file.getParent().toString().endsWith("-stray")) {
             inSegments.add(new ChangedByte(file, bit, bytesUpTo(file, bit / 8), offset));
@@ -252,11 +258,14 @@ final class DiskDamage {
 
     /** Describes the changed bits that are still in a segment. */
     List<String> unrepaired() {
-        inSegments.removeIf(it -> victim.isRetired()
-                || !disk().exists(it.file)
-                || disk().size(it.file) <= it.position()
-                || !bytesUpTo(it.file, it.position()).equals(it.bytes));
+        inSegments.removeIf(it -> victim.isRetired() || isRepaired(it));
         return inSegments.stream().map(ChangedByte::toString).toList();
+    }
+
+    private boolean isRepaired(ChangedByte change) {
+        return !disk().exists(change.file)
+                || disk().size(change.file) <= change.position()
+                || !bytesUpTo(change.file, change.position()).equals(change.bytes);
     }
 
     /** Returns the partitions in which the damaged host is alone in sync, and all damage lies in uncommitted records. */
