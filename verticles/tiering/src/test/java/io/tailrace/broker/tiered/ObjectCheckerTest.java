@@ -17,6 +17,7 @@ import io.tailrace.cluster.metadata.RemoteSpan;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.log.disk.RealDisk;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.junit5.VertxExtension;
 import io.vertx.junit5.VertxTestContext;
@@ -26,7 +27,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,49 +48,55 @@ final class ObjectCheckerTest {
     @TempDir
     private Path dir;
 
-    @Test
-    void aCheckGetsItsTurnWhileRetentionConfirmsThePartition(Vertx vertx, VertxTestContext test) throws IOException {
-        DirectoryStore store = new DirectoryStore(dir, 60_000);
-        TieringDependencies dependencies = new TieringDependencies(
-                1, new Bus(vertx, 1, 1), upload(store, 3), null, null, () -> store, null, new TieringStatus(), null);
-        TieringSettings settings = new TieringSettings(null, NO_SECRET, 60_000, dir, dir, 0, 0, 60_000, 60_000, 0);
+    private DirectoryStore store;
+    private TieringSettings settings;
+    private TieringDependencies dependencies;
 
-        vertx.runOnContext(begun -> {
-            StoreThreads threads = new StoreThreads(vertx, "checks", ObjectChecker.THREADS, store, NO_SECRET);
-            ObjectChecker checker = new ObjectChecker(vertx, settings, dependencies, threads, new RealDisk());
-            Future.all(checker.confirm(KEY, 1, 3, true), checker.check(KEY, 0, true))
-                    .eventually(threads::close)
-                    .onSuccess(ends ->
-                            test.verify(() -> assertThat(ends.<Long>list()).containsExactly(3L, 1L)))
-                    .onComplete(test.succeedingThenComplete());
-        });
+    @BeforeEach
+    void uploadObjects(Vertx vertx) throws IOException {
+        store = new DirectoryStore(dir, 60_000);
+        settings = new TieringSettings(null, NO_SECRET, 60_000, dir, dir, 0, 0, 60_000, 0, 0);
+        dependencies = new TieringDependencies(
+                1, new Bus(vertx, 1, 1), upload(10), null, null, () -> store, null, new TieringStatus(), null);
     }
 
     @Test
-    void theScrubReadsManySmallObjectsInOneTick(Vertx vertx, VertxTestContext test) throws IOException {
-        DirectoryStore store = new DirectoryStore(dir, 60_000);
-        Metadata metadata = upload(store, 10);
-        long totalBytes = metadata.image().remote().log(KEY.topicId(), 0).spans().stream()
+    void aCheckGetsItsTurnWhileRetentionConfirmsThePartition(Vertx vertx, VertxTestContext test) {
+        withChecker(vertx, test, checker -> Future.all(checker.confirm(KEY, 1, 10, true), checker.check(KEY, 0, true))
+                .onSuccess(
+                        ends -> test.verify(() -> assertThat(ends.<Long>list()).containsExactly(10L, 1L))));
+    }
+
+    @Test
+    void theScrubReadsManySmallObjectsInOneTick(Vertx vertx, VertxTestContext test) {
+        long totalBytes = dependencies.metadata().image().remote().log(KEY.topicId(), 0).spans().stream()
                 .mapToLong(RemoteSpan::bytes)
                 .sum();
-        TieringDependencies dependencies = new TieringDependencies(
-                1, new Bus(vertx, 1, 1), metadata, null, null, () -> store, null, new TieringStatus(), null);
-        TieringSettings settings = new TieringSettings(null, NO_SECRET, 60_000, dir, dir, 0, 0, 60_000, 0, 0);
 
-        vertx.runOnContext(begun -> {
-            StoreThreads threads = new StoreThreads(vertx, "checks", ObjectChecker.THREADS, store, NO_SECRET);
-            ObjectChecker checker = new ObjectChecker(vertx, settings, dependencies, threads, new RealDisk());
+        withChecker(vertx, test, checker -> {
+            Promise<Void> allRead = Promise.promise();
             new RemoteScrub(settings, dependencies, checker).tick();
             vertx.setPeriodic(10, timer -> {
                 if (checker.verifiedBytes() >= totalBytes) {
                     vertx.cancelTimer(timer);
-                    threads.close().onComplete(test.succeedingThenComplete());
+                    allRead.complete();
                 }
             });
+            return allRead.future();
         });
     }
 
-    private Metadata upload(DirectoryStore store, int objects) throws IOException {
+    /** Runs the body on a context, and completes the test with its result. */
+    private void withChecker(Vertx vertx, VertxTestContext test, Function<ObjectChecker, Future<?>> body) {
+        vertx.runOnContext(begun -> {
+            StoreThreads threads = new StoreThreads(vertx, "checks", ObjectChecker.THREADS, store, NO_SECRET);
+            body.apply(new ObjectChecker(vertx, settings, dependencies, threads, new RealDisk()))
+                    .eventually(threads::close)
+                    .onComplete(test.succeedingThenComplete());
+        });
+    }
+
+    private Metadata upload(int objects) throws IOException {
         ClusterFolder folder = new ClusterFolder(store, STORE_ID, NO_SECRET);
         folder.create();
         RemoteLog log = RemoteLog.empty(2, 0);
