@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tailrace.log.disk.RealDisk;
 import io.tailrace.log.disk.SimDisk;
 import io.tailrace.log.disk.StorageException;
+import io.tailrace.log.segment.SegmentFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -107,6 +108,19 @@ class ForeignFilesTest {
 
         assertThat(values(shard)).containsExactly("one");
         assertThat(file).hasContent("mine");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {SegmentFiles.DELETED, SegmentFiles.REPLACED, SegmentFiles.CLEANED})
+    void deletesItsOwnLeftoversWhenItRecovers(String suffix) throws IOException {
+        writeOrders(open());
+        Path inLog = write(data.resolve("Orders-0").resolve(SEGMENT + suffix));
+        Path inDeletedLog = write(data.resolve("old-0.abc-delete").resolve(SEGMENT + suffix));
+
+        assertThat(values(startAndCleanUp())).containsExactly("one");
+
+        assertThat(inLog).doesNotExist();
+        assertThat(inDeletedLog.getParent()).doesNotExist();
     }
 
     @Test

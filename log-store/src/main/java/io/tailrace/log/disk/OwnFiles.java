@@ -15,7 +15,7 @@ public enum OwnFiles {
     /** The files of a partition, also while they are being written, swapped or deleted. */
     LOG("(\\d{20}\\.(log|index|timeindex|txnindex|snapshot|\\d+\\.gap|\\p{XDigit}{8}\\.txncrc)"
             + "|partition\\.metadata|leader-epoch-checkpoint|truncation-checkpoint|compaction-keys\\.tmp)"
-            + "(\\.(deleted|cleaned|swap|(-?\\d+\\.)?tmp))*"),
+            + "(\\.(replaced\\.deleted|deleted|cleaned|swap|(-?\\d+\\.)?tmp))*"),
 
     /** The journal files of a log directory, in use or spare. */
     JOURNAL("shard-\\d+\\.\\p{XDigit}+\\.\\d+\\.(journal|spare)(\\.(spare|claimed))*"),
