@@ -235,6 +235,7 @@ record ShareHeartbeats(ShareGroupSettings rules, GroupTable groups, TopicCounts 
             ShareRecords.memberGone(group.groupId(), memberId).forEach(turn::persist);
             turn.cancelTimer(new ShareKind.Session(group.groupId(), memberId));
             turn.persist(ShareRecords.epoch(group.groupId(), group.epoch() + 1, topics.hash(group.subscribedTopics())));
+            turn.followUp(new ShareKind.Removed(group.groupId(), memberId));
         }
     }
 }

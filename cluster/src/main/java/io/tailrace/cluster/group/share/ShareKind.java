@@ -58,6 +58,9 @@ public final class ShareKind extends ModernKind<ShareGroup> {
     /** A member's session timeout. Each heartbeat restarts it. */
     record Session(String groupId, String memberId) implements TimerKey {}
 
+    /** The callback value for a write that removes a member. If the write is rejected, its session timer is restarted. */
+    record Removed(String groupId, String memberId) implements GroupFollowUp {}
+
     private static final Refusal HAS_MEMBERS = new Refusal(Errors.NON_EMPTY_GROUP, "The group has members.");
 
     private final TopicCounts topics;
@@ -261,7 +264,13 @@ public final class ShareKind extends ModernKind<ShareGroup> {
 
     @Override
     public boolean owns(GroupFollowUp followUp) {
-        return false;
+        return followUp instanceof Removed;
+    }
+
+    @Override
+    public void onRefused(GroupFollowUp followUp, Errors error, Turn<GroupAnswer, GroupFollowUp> turn) {
+        Removed removed = (Removed) followUp;
+        find(removed.groupId()).ifPresent(group -> heartbeats.keepAlive(group, removed.memberId(), turn));
     }
 
     @Override

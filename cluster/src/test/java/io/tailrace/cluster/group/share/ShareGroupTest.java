@@ -219,6 +219,37 @@ class ShareGroupTest {
     }
 
     @Test
+    void aSilentMemberIsRemovedAfterTheLogHasRejectedItsRemoval() {
+        topic(1);
+        join("a");
+        harness.holdWrites(true);
+        harness.advance(60_000);
+        harness.failNext(Errors.NOT_ENOUGH_REPLICAS, false);
+        harness.holdWrites(false);
+        assertThat(describe().groupState()).isEqualTo("Stable");
+
+        harness.advance(60_000);
+
+        assertThat(describe().groupState()).isEqualTo("Empty");
+    }
+
+    @Test
+    void aMemberIsRemovedAfterTheLogHasRejectedItsLeave() {
+        topic(1);
+        join("a");
+        var leave = new ShareGroupHeartbeatRequestData()
+                .setGroupId("g")
+                .setMemberId("a")
+                .setMemberEpoch(LEAVE_GROUP_MEMBER_EPOCH);
+        harness.askInVain(new KafkaRequest("g", leave, CLIENT), Errors.NOT_ENOUGH_REPLICAS);
+        assertThat(describe().groupState()).isEqualTo("Stable");
+
+        harness.advance(60_000);
+
+        assertThat(describe().groupState()).isEqualTo("Empty");
+    }
+
+    @Test
     void aGroupWhoseMembersAreAwayForLongGoesOnWhereItWas() {
         topic(1);
         join("a");
