@@ -48,8 +48,8 @@ public final class TransactionMachine
         implements CoordinatorState<TransactionRequest, TransactionAnswer, TransactionMachine.Decided> {
 
     /**
-     * The value that is passed to {@code onDurable} when the record that commits or aborts this transaction is durable.
-     * Its markers may then be written.
+     * The callback value for the record that commits or aborts this transaction. Its markers may be written when that
+     * record is durable.
      */
     public record Decided(String transactionalId) {}
 
@@ -74,6 +74,9 @@ public final class TransactionMachine
 
     /** A new coordinator leaves an open transaction at least this time. Kafka checks timeouts at this interval. */
     private static final long MIN_TIME_AFTER_LOAD_MS = 10_000;
+
+    /** The minimum pause before an abort that the log has rejected is tried again. */
+    private static final long ABORT_BACKOFF_MS = 1_000;
 
     private final TransactionSettings rules;
     private final JournaledMap<String, Transaction> transactions;
@@ -305,6 +308,15 @@ public final class TransactionMachine
         if (taker != null) {
             turn.replyNow(taker, new Ending(List.of(known)));
             taker = null;
+        }
+    }
+
+    /** Restarts the timeout, which may have fired for the rejected write, or while that was in flight. */
+    @Override
+    public void onRefused(Decided followUp, Errors error, Turn<TransactionAnswer, Decided> turn) {
+        Transaction known = transactions.get(followUp.transactionalId());
+        if (known != null && known.status() == TransactionStatus.ONGOING) {
+            setTimeout(known, Math.max(ABORT_BACKOFF_MS, remainingMs(known, turn.nowMs())), turn);
         }
     }
 

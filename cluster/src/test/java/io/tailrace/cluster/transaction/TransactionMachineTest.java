@@ -97,6 +97,34 @@ final class TransactionMachineTest {
     }
 
     @Test
+    void aTimeoutIsRepeatedIfTheLogRejectsTheAbort() {
+        add(begin(), FIRST);
+        harness.holdWrites(true);
+        harness.advance(TIMEOUT_MS);
+
+        assertAbortsAfterARejectedWrite();
+    }
+
+    @Test
+    void aTimeoutIsRepeatedIfItFiredDuringACommitThatTheLogRejects() {
+        Begun producer = begin();
+        add(producer, FIRST);
+        harness.holdWrites(true);
+        harness.send(harness.endOf(producer, true, SHARED_EPOCH));
+        harness.advance(TIMEOUT_MS);
+
+        assertAbortsAfterARejectedWrite();
+    }
+
+    private void assertAbortsAfterARejectedWrite() {
+        harness.failNext(Errors.NOT_ENOUGH_REPLICAS, false);
+        harness.holdWrites(false);
+        assertThat(harness.status()).isEqualTo(TransactionStatus.ONGOING);
+        harness.advance(TIMEOUT_MS);
+        assertThat(harness.status()).isEqualTo(TransactionStatus.PREPARE_ABORT);
+    }
+
+    @Test
     void anIdIsBusyWhileItsMarkersAreWritten() {
         Begun producer = commit(FIRST);
         assertThat(add(producer, SECOND)).isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
