@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiered;
 
-import io.tailrace.broker.store.DamagedObjectException;
 import io.tailrace.broker.tiered.ClusterFolder.Located;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.ReadForUpload;
@@ -78,7 +77,7 @@ final class BackupRewrite {
             if (endOffset < span.endOffset()) {
                 return false;
             }
-            ObjectIndex original = indexOrNull(span);
+            ObjectIndex original = folder.indexOrNull(logFolder, span);
             int size = span.object().recordBytes();
             List<ReadForUpload.Reply> reads = List.of(new ReadForUpload.Reply(
                     Errors.NONE,
@@ -138,7 +137,8 @@ final class BackupRewrite {
             throw new IOException("the backup lacks the end of a transaction");
         }
         ObjectIndex previous = span.startOffset() > log.startOffset()
-                ? indexOrNull(
+                ? folder.indexOrNull(
+                        logFolder,
                         folder.locate(logFolder, log, span.startOffset() - 1).span())
                 : null;
         if (previous == null) {
@@ -153,13 +153,5 @@ final class BackupRewrite {
         all.forEach(it -> markers.add(it.lastOffset()));
         aborted.stream().filter(it -> !markers.contains(it.lastOffset())).forEach(all::add);
         return all;
-    }
-
-    private @Nullable ObjectIndex indexOrNull(RemoteSpan of) throws IOException {
-        try {
-            return folder.index(logFolder, of);
-        } catch (DamagedObjectException lost) {
-            return null;
-        }
     }
 }

@@ -23,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The folder in the remote store that holds all objects of this cluster. Object names are relative to this folder. The
@@ -254,6 +255,16 @@ final class ClusterFolder {
                 log.resolve(LogFolder.leaf(span)),
                 span.object().recordBytes(),
                 span.object().indexBytes());
+    }
+
+    /** Like {@link #index(LogFolder, RemoteSpan)}, but returns null if the index is missing or damaged. */
+    @Nullable
+    ObjectIndex indexOrNull(LogFolder log, RemoteSpan span) throws IOException {
+        try {
+            return index(log, span);
+        } catch (DamagedObjectException lost) {
+            return null;
+        }
     }
 
     private ObjectIndex index(String name, int position, int length) throws IOException {

@@ -81,10 +81,13 @@ record ObjectWriter(ClusterFolder folder, LogFolder logFolder, LongConsumer afte
                 .distinct()
                 .sorted(Comparator.comparingLong(AbortedTransaction::firstOffset))
                 .toList();
+        // Retention may have deleted siblings of the object. Then only its own index still lists them.
+        ObjectIndex original = folder.indexOrNull(logFolder, span);
+        List<RemoteSpan> before = original == null ? object.before() : original.siblings();
         String name = logFolder.resolve(LogFolder.leaf(span));
         ObjectIndex index;
         try (ObjectStore.Upload upload = folder.upload(name)) {
-            index = rebuildIndex(object, copier.copyTo(upload), aborted);
+            index = rebuildIndex(span, before, copier.copyTo(upload), aborted);
             byte[] encoded = index.encode();
             upload.write(encoded, encoded.length);
             upload.finish();
@@ -94,10 +97,8 @@ record ObjectWriter(ClusterFolder folder, LogFolder logFolder, LongConsumer afte
 
     /** The size of the original index tells how many groups end with the object, and so which spans it listed. */
     private static ObjectIndex rebuildIndex(
-            ClusterFolder.Located object, List<ObjectIndex.Block> blocks, List<AbortedTransaction> aborted)
+            RemoteSpan span, List<RemoteSpan> before, List<ObjectIndex.Block> blocks, List<AbortedTransaction> aborted)
             throws IOException {
-        RemoteSpan span = object.span();
-        List<RemoteSpan> before = object.before();
         long newestMs = newestMs(blocks);
         // An object without timestamps has the time of its upload. Its group does not keep that time exactly.
         int maxSiblings = newestMs < 0 ? 0 : before.size();

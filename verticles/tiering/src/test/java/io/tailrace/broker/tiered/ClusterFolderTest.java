@@ -178,6 +178,29 @@ class ClusterFolderTest {
     }
 
     @Test
+    void aDamagedObjectIsWrittenAgainAfterItsSiblingsHaveExpired() throws IOException {
+        int lastOfGroup = RemoteSpan.FAN_OUT;
+        long offset = 2L * lastOfGroup;
+        for (int i = 0; i < lastOfGroup; i++) {
+            RemoteChange.Add add = upload(LEADER_EPOCH, i);
+            log = log.append(add.object(), add.lastEpoch());
+        }
+        // The object is large, so that the damage and the index lie in different frames of the encryption.
+        ByteBuffer large = batch(offset, new byte[ObjectWriter.BLOCK_BYTES]);
+        RemoteSpan span = upload(large.duplicate(), LEADER_EPOCH, lastOfGroup).object();
+        log = log.append(span, 4).trim(2);
+        log = log.split(folder.members(logFolder, log.spans().getFirst())).trim(4);
+        byte[] original = Files.readAllBytes(path(span));
+        byte[] damaged = original.clone();
+        damaged[200] ^= 1;
+        Files.write(path(span), damaged);
+
+        rewrite(offset, List.of(segment(large, offset, offset + 2)));
+
+        assertThat(Arrays.equals(Files.readAllBytes(path(span)), original)).isTrue();
+    }
+
+    @Test
     void aReplicaWithOtherSegmentsWritesTheSameObject() throws IOException {
         List<ByteBuffer> batches = List.of(
                 batch(0, new byte[200_000]),
