@@ -75,7 +75,7 @@ public final class TransactionMachine
     /** A new coordinator leaves an open transaction at least this time. Kafka checks timeouts at this interval. */
     private static final long MIN_TIME_AFTER_LOAD_MS = 10_000;
 
-    /** The minimum pause before an abort that the log has rejected is tried again. */
+    /** The minimum backoff before retrying an abort whose write has failed. */
     private static final long ABORT_BACKOFF_MS = 1_000;
 
     private final TransactionSettings rules;
@@ -311,7 +311,10 @@ public final class TransactionMachine
         }
     }
 
-    /** Restarts the timeout, which may have fired for the rejected write, or while that was in flight. */
+    /**
+     * Restarts the timeout of a transaction that is open again after a failed write. Its timer may have fired already,
+     * and then nothing else would abort it.
+     */
     @Override
     public void onRefused(Decided followUp, Errors error, Turn<TransactionAnswer, Decided> turn) {
         Transaction known = transactions.get(followUp.transactionalId());

@@ -25,7 +25,7 @@ final class RemoteScrub {
     /** A smaller object counts as this size, which limits the requests to the store. */
     private static final long MIN_OBJECT_BYTES = 100_000;
 
-    /** A burst may use the quota of this much idle time, so that the scrub reaches its rate limit despite slow ticks. */
+    /** Unused quota accumulates for at most this time. It is one tick, so that the wait for a tick costs no quota. */
     private static final long MAX_BURST_MS = RemoteReader.TICK_MS;
 
     /** Offsets of a partition that this pass has yet to read. */
