@@ -41,9 +41,19 @@ public final class SharePartition {
      */
     static final int MAX_RANGES = 20_000;
 
+    /**
+     * Saved ranges can overlap, and the last in this order wins. An accepted or rejected record never becomes available
+     * again, even if a late write has a higher delivery count.
+     */
+    private static final Comparator<StateBatch> PRECEDENCE = Comparator.comparing(
+                    (StateBatch batch) -> batch.state() != DeliveryState.AVAILABLE)
+            .thenComparingInt(StateBatch::deliveries)
+            .thenComparing(StateBatch::state);
+
     private final InFlightRanges ranges = new InFlightRanges();
     private long startOffset;
     private long endOffset;
+    private long logStartOffset;
     private boolean changed;
 
     /** Null unless the group uses key ordering. */
@@ -61,11 +71,7 @@ public final class SharePartition {
     public SharePartition(SavedShare saved, boolean byKey) {
         startOffset = saved.startOffset();
         endOffset = startOffset;
-        // State written by Apache Kafka may contain overlapping ranges. The range with the higher delivery count wins,
-        // and at equal counts the one with the more advanced delivery state.
-        saved.batches().stream()
-                .sorted(Comparator.comparingInt(StateBatch::deliveries).thenComparing(StateBatch::state))
-                .forEach(batch -> restore(batch));
+        saved.batches().stream().sorted(PRECEDENCE).forEach(batch -> restore(batch));
         advance();
         changed = false;
         keys = byKey ? new KeyOrder(startOffset) : null;
@@ -264,12 +270,13 @@ public final class SharePartition {
     }
 
     /**
-     * Applies a member's acknowledgements, or none of them if it does not hold all of the records. Offsets before the
-     * start offset are ignored, because the log was truncated.
+     * Applies a member's acknowledgements, or none of them if it does not hold all of the records. Offsets that the
+     * log has deleted are ignored. Other offsets before the start offset are refused: another member may have finished
+     * them, or their state may not be durable yet.
      */
     public Errors acknowledge(String member, List<Acknowledgement> acknowledgements, ShareLimits limits, long nowMs) {
         for (Acknowledgement each : acknowledgements) {
-            long first = Math.max(each.first(), startOffset);
+            long first = Math.max(each.first(), logStartOffset);
             if (first <= each.last() && !holds(member, first, each.last())) {
                 return Errors.INVALID_RECORD_STATE;
             }
@@ -293,7 +300,9 @@ public final class SharePartition {
     }
 
     private boolean holds(String member, long first, long last) {
-        return last < endOffset && ranges.touching(first, last).stream().allMatch(range -> range.isHeldBy(member));
+        return first >= startOffset
+                && last < endOffset
+                && ranges.touching(first, last).stream().allMatch(range -> range.isHeldBy(member));
     }
 
     private static InFlight returned(InFlight range, ShareLimits limits, long nowMs) {
@@ -388,6 +397,7 @@ public final class SharePartition {
 
     /** Moves the start offset up to the log's start offset, after older records were deleted. */
     public void logStartsAt(long offset) {
+        logStartOffset = Math.max(logStartOffset, offset);
         if (offset > startOffset) {
             if (keys != null) {
                 keys.done(startOffset, offset - 1);

@@ -120,7 +120,7 @@ class SharePartitionPropertyTest {
         int last = Math.min(RECORDS - 1, first + random.nextInt(8));
         AcknowledgeType type = AcknowledgeType.values()[random.nextInt(AcknowledgeType.values().length)];
         boolean holds = true;
-        for (int offset = (int) Math.max(first, partition.startOffset()); offset <= last; offset++) {
+        for (int offset = Math.max(first, logStart); offset <= last; offset++) {
             holds &= member.equals(holders.get(offset));
         }
         Errors said = partition.acknowledge(member, List.of(new Acknowledgement(first, last, type)), LIMITS, nowMs);

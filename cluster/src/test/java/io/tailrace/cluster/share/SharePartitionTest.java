@@ -69,6 +69,26 @@ class SharePartitionTest {
     }
 
     @Test
+    void aLateAcknowledgementFailsAfterAnotherMemberHasFinishedTheRecords() {
+        acquire("a", 10, true, 0);
+        partition.expire(LIMITS, 1_000);
+        acquire("b", 10, true, 1_000);
+        assertThat(say("b", 0, 9, ACCEPT, 1_000)).isEqualTo(Errors.NONE);
+
+        assertThat(say("a", 0, 9, REJECT, 1_000)).isEqualTo(Errors.INVALID_RECORD_STATE);
+    }
+
+    /** Clients retry an acknowledgement whose write has timed out. The next leader would deliver the records again. */
+    @Test
+    void aRetriedAcknowledgementIsNotConfirmedWhileItsWriteIsInFlight() {
+        acquire("a", 10, true, 0);
+        say("a", 0, 9, ACCEPT, 0);
+        partition.save();
+
+        assertThat(say("a", 0, 9, ACCEPT, 0)).isEqualTo(Errors.INVALID_RECORD_STATE);
+    }
+
+    @Test
     void oneRecordThatIsNotHeldRefusesAllThatIsSaid() {
         acquire("a", 10, true, 0);
         assertThat(partition.acknowledge(

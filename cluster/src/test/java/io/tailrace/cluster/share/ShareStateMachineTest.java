@@ -70,6 +70,17 @@ class ShareStateMachineTest {
         assertThat(ask(new ShareStateRequest.Read(KEY, -1)).saved()).isEqualTo(SavedShare.startingAt(15));
     }
 
+    /** A leader can reload the state in the same epoch, while its previous write is still in flight. */
+    @Test
+    void aLateWriteDoesNotMakeAnAcceptedRecordAvailable() {
+        StateBatch accepted = new StateBatch(1, 1, DeliveryState.ACKNOWLEDGED, 1);
+        ask(new ShareStateRequest.Initialise(KEY, 5, 0));
+        ask(new ShareStateRequest.Write(KEY, 5, 1, news(0, accepted)));
+        ask(new ShareStateRequest.Write(KEY, 5, 1, news(0, new StateBatch(1, 1, DeliveryState.AVAILABLE, 2))));
+
+        assertThat(ask(new ShareStateRequest.Read(KEY, 2)).saved().batches()).containsExactly(accepted);
+    }
+
     @Test
     void earlierLeadersAndEarlierBeginningsAreRefused() {
         ask(new ShareStateRequest.Initialise(KEY, 5, 0));
