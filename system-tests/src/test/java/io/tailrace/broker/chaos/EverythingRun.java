@@ -221,7 +221,7 @@ final class EverythingRun {
                 if (options.soak()) {
                     Path histogram = dir.resolve("memory-" + levels.size() + ".txt");
                     Map<Levels.Gauge, Long> sample =
-                            referee.retry("the sample is taken", () -> Levels.measure(cluster, minio, histogram));
+                            referee.retry("the sample is taken", () -> levels.measure(cluster, minio, histogram));
                     levels.add(sample);
                     referee.say("sample " + sample);
                 }

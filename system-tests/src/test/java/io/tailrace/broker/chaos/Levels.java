@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
+import io.tailrace.protocol.time.SteadyClock;
 import io.tailrace.support.Command;
 import io.tailrace.support.Minio;
 import java.io.File;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,13 +30,20 @@ final class Levels {
 
     private static final String METADATA = "__cluster_metadata";
     private static final Pattern FILLERS = Pattern.compile("(\\d+) +\\S*jdk\\.internal\\.vm\\.Filler");
+    private static final Pattern DOWNLOAD = Pattern.compile("remote-block-\\d+\\.tmp \\(deleted\\)$");
+
+    /** Twice the time after which a node closes an unused download. A leaked one is counted from this age on. */
+    private static final long MAX_DOWNLOAD_AGE_MS = 600_000;
 
     enum Gauge {
         HEAP_KB(4_096, 0),
         /** Netty allocates chunks of 4 MiB. */
         DIRECT_KB(4_096, 0),
         THREADS(5, 0),
-        /** One handle for each file in the data directory is left out. Those follow retention, which DISK_KB checks. */
+        /**
+         * One handle for each file in the data directory is left out. Those follow retention, which DISK_KB checks. So
+         * are recent downloads of the block cache, whose number follows the readers.
+         */
         FILES(20, 0),
         /** Faults slow the producers, so the retained bytes vary. A linear growth from zero would be 67 %. */
         DISK_KB(2_048, 25),
@@ -54,6 +63,7 @@ final class Levels {
     }
 
     private final List<Map<Gauge, Long>> samples = new ArrayList<>();
+    private final Map<Path, Long> downloadsFirstSeenMs = new HashMap<>();
 
     void add(Map<Gauge, Long> sample) {
         samples.add(sample);
@@ -67,7 +77,7 @@ final class Levels {
      * Measures the witness's process, the disks of all nodes, and the buckets. The histogram of the heap and the open files go
      * to a file, so that a leak can be traced.
      */
-    static Map<Gauge, Long> measure(SecuredCluster cluster, Minio minio, Path histogram) throws Exception {
+    Map<Gauge, Long> measure(SecuredCluster cluster, Minio minio, Path histogram) throws Exception {
         Path commands = Files.writeString(histogram, "VM.native_memory summary scale=KB\nGC.class_histogram\n");
         String pid = Long.toString(cluster.processes.pid(NodeFaults.WITNESS));
         String printed = Command.of(
@@ -82,7 +92,9 @@ final class Levels {
         // Segments come and go, so both counts come from one listing if there is one.
         long otherFiles = open.isEmpty()
                 ? ClusterStatus.metric(metrics, "process_files_open_files")
-                : open.size() - countExisting(open, cluster.processes.data(NodeFaults.WITNESS));
+                : open.size()
+                        - countExisting(open, cluster.processes.data(NodeFaults.WITNESS))
+                        - countRecentDownloads(open, SteadyClock.nowMs());
         Collection<Long> tiered = minio.list(SecuredCluster.REMOTE_BUCKET).values();
         Collection<Long> backup = minio.list(SecuredCluster.BACKUP_BUCKET).values();
         Map<Gauge, Long> sample = new EnumMap<>(Gauge.class);
@@ -134,6 +146,17 @@ final class Levels {
         return open.stream()
                 .distinct()
                 .filter(it -> it.startsWith(root) && Files.exists(it))
+                .count();
+    }
+
+    /** Returns the number of handles of the block cache that were first seen less than the max age ago. */
+    long countRecentDownloads(List<Path> open, long nowMs) {
+        List<Path> downloads = open.stream()
+                .filter(it -> DOWNLOAD.matcher(it.toString()).find())
+                .toList();
+        downloads.forEach(it -> downloadsFirstSeenMs.putIfAbsent(it, nowMs));
+        return downloads.stream()
+                .filter(it -> nowMs - downloadsFirstSeenMs.get(it) < MAX_DOWNLOAD_AGE_MS)
                 .count();
     }
 

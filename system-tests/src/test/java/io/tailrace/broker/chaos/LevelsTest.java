@@ -3,6 +3,7 @@ package io.tailrace.broker.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
@@ -33,6 +34,20 @@ final class LevelsTest {
     void aSteadyGrowthIsALeak() {
         assertThat(growths(LongStream.range(0, 9).map(it -> 40_000 + it * 2_000).toArray()))
                 .containsExactly("HEAP_KB has grown from 48000 to 54000");
+    }
+
+    @Test
+    void aDownloadThatStaysOpenIsNoLongerLeftOut() {
+        Levels levels = new Levels();
+        Path leaked = Path.of("data", "remote-block-1.tmp (deleted)");
+        Path recent = Path.of("data", "remote-block-2.tmp (deleted)");
+        Path segment = Path.of("data", "orders-0", "00000000000000000000.log (deleted)");
+
+        assertThat(levels.countRecentDownloads(List.of(leaked, segment), 0)).isOne();
+        assertThat(levels.countRecentDownloads(List.of(leaked, recent), 300_000))
+                .isEqualTo(2);
+        assertThat(levels.countRecentDownloads(List.of(leaked, recent), 600_000))
+                .isOne();
     }
 
     @Test
