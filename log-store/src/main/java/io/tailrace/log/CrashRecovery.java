@@ -5,6 +5,9 @@ import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.journal.JournalEntry;
 import io.tailrace.log.recovery.LoadedLog;
 import io.tailrace.log.segment.Segments;
+import io.tailrace.protocol.record.RecordBatchView;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -26,6 +29,25 @@ import java.util.List;
  * @param entries the journal entries of this log, in order
  */
 record CrashRecovery(LogState state, Staging staging, List<JournalEntry> entries) {
+
+    CrashRecovery {
+        entries = withoutReplaced(entries);
+    }
+
+    /**
+     * Drops the entries that end after the start of a later one, because the log was truncated or recreated in between.
+     * The journal floor also excludes them, but it is lost if the checkpoint is damaged.
+     */
+    private static List<JournalEntry> withoutReplaced(List<JournalEntry> entries) {
+        List<JournalEntry> kept = new ArrayList<>(entries.size());
+        for (JournalEntry entry : entries) {
+            while (!kept.isEmpty() && kept.getLast().endOffset() > entry.startOffset()) {
+                kept.removeLast();
+            }
+            kept.add(entry);
+        }
+        return kept;
+    }
 
     /** Requeues the logs whose crash recovery failed on a full disk, if their log directory has free space again. */
     static void retryWhereSpaceIsFree(ShardState shard) {
@@ -121,7 +143,23 @@ record CrashRecovery(LogState state, Staging staging, List<JournalEntry> entries
             loaded.segments().restartAt(entry.startOffset());
             state.endAt(entry.startOffset());
         }
-        staging.stage(loaded, entry.batchesFrom(state.nextOffset()), entry.endOffset());
+        ByteBuffer batches = entry.batchesFrom(state.nextOffset());
+        checkEpoch(loaded, new RecordBatchView().over(batches));
+        staging.stage(loaded, batches, entry.endOffset());
+    }
+
+    /**
+     * Throws if the leader epoch would fall. Either the entry was truncated and the journal floor is lost, or the last
+     * batch is damaged. Recovery cannot tell which, so it can neither skip the entry nor append it.
+     */
+    private void checkEpoch(LoadedLog loaded, RecordBatchView batch) {
+        int lastEpoch = loaded.epochs().epochAt(state.nextOffset() - 1);
+        if (batch.next() && batch.partitionLeaderEpoch() >= 0 && batch.partitionLeaderEpoch() < lastEpoch) {
+            throw new StorageException(
+                    StorageException.Kind.CORRUPT,
+                    "the journal's batch at offset " + batch.baseOffset() + " has leader epoch "
+                            + batch.partitionLeaderEpoch() + ", but the log ends in epoch " + lastEpoch);
+        }
     }
 
     private void sync(LoadedLog loaded) {

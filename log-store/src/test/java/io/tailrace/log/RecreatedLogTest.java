@@ -13,11 +13,14 @@ import io.tailrace.log.journal.JournalPolicy;
 import io.tailrace.log.producer.ProducerLimits;
 import io.tailrace.log.segment.FileRoom;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A log that was rotten is deleted, and made anew for the same topic: nothing of the old one may get into the new one. */
 class RecreatedLogTest {
@@ -71,6 +74,52 @@ class RecreatedLogTest {
         shard.endTurn(0);
 
         assertThat(afterKill()).containsExactly("new-0");
+    }
+
+    /** The checkpoint has the journal floor, so only the entries themselves can show that they were replaced. */
+    @ParameterizedTest(name = "truncated: {0}")
+    @ValueSource(booleans = {false, true})
+    void takesNoReplacedEntryIfTheCheckpointIsDamaged(boolean isTruncated) {
+        ShardLog shard = openWithJournal();
+        PartitionLog log = shard.partition(T0).orElseThrow();
+        journal(shard, log, "old-1", "old-2", "old-3");
+        if (isTruncated) {
+            log.truncateTo(0);
+        } else {
+            shard.delete(T0);
+            log = shard.create(T0, ID, SMALL, 0);
+        }
+        append(log, Batches.of(0, "new-0"));
+        commit(shard);
+        journal(shard, log, "new-1");
+        shard.tick(1_000_000);
+        commit(shard); // this checkpoint replaces the truncation note
+
+        disk.flipBit(ROOT.resolve("shard-0.checkpoint"), 200);
+
+        assertThat(afterKill()).containsExactly("new-0", "new-1");
+    }
+
+    @Test
+    void isCorruptIfTheJournalWouldContinueItWithAnOlderEpoch() {
+        ShardLog shard = openWithJournal();
+        PartitionLog log = shard.partition(T0).orElseThrow();
+        journal(shard, log, "old-1", "old-2");
+        log.truncateTo(1);
+        log.startEpoch(1);
+        append(log, Batches.of(0, "new-1"));
+        commit(shard); // the first append after a truncation bypasses the journal
+        shard.tick(1_000_000);
+        commit(shard);
+
+        disk.flipBit(ROOT.resolve("shard-0.checkpoint"), 200);
+        ShardLog recovered = open();
+        List<LogFailure> failures = new ArrayList<>();
+        recovered.recoverNext(failures::add);
+        recovered.recoverNext(failures::add);
+
+        assertThat(failures).singleElement().satisfies(failure -> assertThat(failure.cause())
+                .hasMessageContaining("offset 2 has leader epoch 0"));
     }
 
     @Test
