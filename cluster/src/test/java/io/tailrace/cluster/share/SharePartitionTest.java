@@ -78,7 +78,7 @@ class SharePartitionTest {
         assertThat(say("a", 0, 9, REJECT, 1_000)).isEqualTo(Errors.INVALID_RECORD_STATE);
     }
 
-    /** Clients retry an acknowledgement whose write has timed out. The next leader would deliver the records again. */
+    /** Clients retry after a timeout. If the write is then lost, the next leader delivers the records again. */
     @Test
     void aRetriedAcknowledgementIsNotConfirmedWhileItsWriteIsInFlight() {
         acquire("a", 10, true, 0);

@@ -32,7 +32,7 @@ final class Levels {
     private static final Pattern FILLERS = Pattern.compile("(\\d+) +\\S*jdk\\.internal\\.vm\\.Filler");
     private static final Pattern DOWNLOAD = Pattern.compile("remote-block-\\d+\\.tmp \\(deleted\\)$");
 
-    /** Twice the time after which a node closes an unused download. A leaked one is counted from this age on. */
+    /** A download that stays open for this long counts as an open file. It is twice the cache's idle timeout. */
     private static final long MAX_DOWNLOAD_AGE_MS = 600_000;
 
     enum Gauge {
@@ -41,8 +41,8 @@ final class Levels {
         DIRECT_KB(4_096, 0),
         THREADS(5, 0),
         /**
-         * One handle for each file in the data directory is left out. Those follow retention, which DISK_KB checks. So
-         * are recent downloads of the block cache, whose number follows the readers.
+         * Excludes one handle for each file in the data directory, because DISK_KB checks those. Also excludes recent
+         * downloads in the block cache, because their number varies with the read load.
          */
         FILES(20, 0),
         /** Faults slow the producers, so the retained bytes vary. A linear growth from zero would be 67 %. */

@@ -25,7 +25,10 @@ final class RemoteScrub {
     /** A smaller object counts as this size, which limits the requests to the store. */
     private static final long MIN_OBJECT_BYTES = 100_000;
 
-    /** Unused quota accumulates for at most this time. It is one tick, so that the wait for a tick costs no quota. */
+    /**
+     * The maximum idle time that counts towards the rate limit. The scrub may idle for a whole tick, so a smaller value
+     * would keep it below its configured rate.
+     */
     private static final long MAX_BURST_MS = RemoteReader.TICK_MS;
 
     /** Offsets of a partition that this pass has yet to read. */
