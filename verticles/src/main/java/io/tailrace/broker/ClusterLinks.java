@@ -33,8 +33,12 @@ public interface ClusterLinks {
      */
     void onTrouble(IntConsumer ended, IntConsumer silent);
 
-    /** Joins the metadata log, and admits other nodes from now on. */
-    void takePart(MetaProperties directory, MetadataLog log);
+    /**
+     * Joins the metadata log, and admits other nodes from now on.
+     *
+     * @param removed runs if this node is removed from the metadata log after it has joined
+     */
+    void takePart(MetaProperties directory, MetadataLog log, Runnable removed);
 
     /** Stops admitting other nodes. */
     void leave();

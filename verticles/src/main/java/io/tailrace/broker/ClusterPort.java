@@ -166,7 +166,8 @@ final class ClusterPort implements ClusterLinks {
     }
 
     @Override
-    public void takePart(MetaProperties directory, MetadataLog log) {
+    public void takePart(MetaProperties directory, MetadataLog log, Runnable removed) {
+        formation.ifPresent(it -> it.onRemoval(removed));
         formation.ifPresent(it -> it.takePart(
                 directory.clusterId(),
                 directory.directoryId(),

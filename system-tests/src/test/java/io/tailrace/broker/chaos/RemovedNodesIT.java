@@ -23,6 +23,8 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What container platforms do to nodes: they remove them without notice, and start them again with old or wrong volumes. */
@@ -62,6 +64,53 @@ class RemovedNodesIT {
             cluster.kill(2);
             cluster.stop(3);
             assertThat(cluster.printed(3)).anyMatch(it -> it.endsWith("lead its partitions: no controller responds"));
+        }
+    }
+
+    @Test
+    void aRunningObserverThatIsUnregisteredStopsAndJoinsAgain() throws Exception {
+        String[] oneVoter = {"cluster.voters", "1", "cluster.begin.nodes", "1"};
+        try (ClusterProcesses cluster = new ClusterProcesses(dir, 2);
+                Admin admin = cluster.admin(1)) {
+            cluster.start(1, oneVoter);
+            awaitNodes(cluster, admin, 1);
+            cluster.start(2, oneVoter);
+            cluster.eventually(() -> assertThat(cluster.printed(2)).anyMatch(it -> it.contains("node 2 serves")));
+
+            admin.unregisterBroker(2).all().get(60, TimeUnit.SECONDS);
+
+            cluster.eventually(() -> assertThat(cluster.isRunning(2)).isFalse());
+            assertThat(cluster.printed(2)).anyMatch(it -> it.contains("Node 2 was taken out of the cluster"));
+            assertThat(admin.describeMetadataQuorum().quorumInfo().get().observers())
+                    .as(cluster.outputs())
+                    .isEmpty();
+            cluster.start(2, oneVoter);
+            awaitNodes(cluster, admin, 2);
+        }
+    }
+
+    @Test
+    @DisabledOnOs(OS.WINDOWS) // it cannot suspend a process
+    void aHangingNodeThatIsUnregisteredStopsUnderAnotherController() throws Exception {
+        String[] settings = {"cluster.begin.nodes", "3"};
+        try (ClusterProcesses cluster = new ClusterProcesses(dir, 4);
+                Admin admin = cluster.admin(1, 2, 3)) {
+            for (int node = 1; node <= 3; node++) {
+                cluster.start(node, settings);
+            }
+            awaitNodes(cluster, admin, 3);
+            cluster.start(4, settings);
+            cluster.eventually(() -> assertThat(cluster.printed(4)).anyMatch(it -> it.contains("node 4 serves")));
+            cluster.pause(4);
+            awaitNodes(cluster, admin, 3);
+            int controller = admin.describeMetadataQuorum().quorumInfo().get().leaderId();
+            admin.unregisterBroker(4).all().get(60, TimeUnit.SECONDS);
+            cluster.stop(controller);
+
+            cluster.resume(4);
+
+            cluster.eventually(() -> assertThat(cluster.isRunning(4)).isFalse());
+            assertThat(cluster.printed(4)).anyMatch(it -> it.contains("Node 4 was taken out of the cluster"));
         }
     }
 

@@ -227,7 +227,7 @@ final class SimNode implements ClusterLinks {
     }
 
     @Override
-    public void takePart(MetaProperties directory, MetadataLog log) {}
+    public void takePart(MetaProperties directory, MetadataLog log, Runnable removed) {}
 
     @Override
     public void leave() {}

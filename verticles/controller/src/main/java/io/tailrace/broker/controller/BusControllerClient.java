@@ -12,6 +12,7 @@ import io.tailrace.broker.time.Deadline;
 import io.tailrace.broker.time.Retry;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerReply;
+import io.tailrace.cluster.metadata.ControllerReply.HeartbeatTaken;
 import io.tailrace.cluster.metadata.ControllerReply.Refused;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.Outcome;
@@ -37,7 +38,7 @@ import org.apache.kafka.common.protocol.Errors;
  * with Kafka's own brokers; a new topic then "already exists".
  *
  * <p>A reply is held until this node has applied the image that contains the change. With a remote controller, the
- * reply can arrive before that image.
+ * reply can arrive before that image. A node that was removed gets no further images, so it is told at once.
  */
 final class BusControllerClient implements ControllerClient {
 
@@ -130,7 +131,9 @@ final class BusControllerClient implements ControllerClient {
     }
 
     private Future<ControllerReply> untilApplied(Answer answer, long timeoutMs) {
-        if (images.image().version() >= answer.version()) {
+        boolean isRemoved =
+                answer.reply() instanceof HeartbeatTaken it && it.outcome().error() == Errors.BROKER_ID_NOT_REGISTERED;
+        if (isRemoved || images.image().version() >= answer.version()) {
             return Future.succeededFuture(answer.reply());
         }
         Waiting entry = new Waiting(answer.version(), Promise.promise());

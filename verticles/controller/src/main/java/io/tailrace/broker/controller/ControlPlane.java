@@ -290,6 +290,16 @@ public final class ControlPlane {
         verticle.suspect(nodeId);
     }
 
+    /** Stops this node, because it was removed from the metadata log. Thread-safe. */
+    public void removed() {
+        Heartbeat beating = heartbeat;
+        if (beating == null) {
+            nodeFailure.accept(Heartbeat.removalOf(config.nodeId()));
+        } else {
+            verticle.context().runOnContext(any -> beating.removed());
+        }
+    }
+
     /** Reports that a node's machine refuses connections, so its process has ended. Thread-safe. */
     public void ended(int nodeId) {
         BrokerImage broker = images.image().brokers().get(nodeId);

@@ -242,11 +242,7 @@ final class Heartbeat {
                         .onSuccess(epoch -> brokerEpoch = epoch)
                         .mapEmpty();
             }
-            case BROKER_ID_NOT_REGISTERED -> {
-                stopped = true;
-                released.tryComplete();
-                expelled.accept("Node " + nodeId + " was taken out of the cluster. To bring it back, start it again.");
-            }
+            case BROKER_ID_NOT_REGISTERED -> removed();
             default ->
                 warnOnce((reply instanceof ControllerReply.Refused it
                                 ? it.outcome().error()
@@ -254,6 +250,17 @@ final class Heartbeat {
                         .name());
         }
         return Future.succeededFuture();
+    }
+
+    /** Ends the heartbeats and stops the node, because it was removed from the cluster. Call this on the context. */
+    void removed() {
+        stopped = true;
+        released.tryComplete();
+        expelled.accept(removalOf(nodeId));
+    }
+
+    static String removalOf(int nodeId) {
+        return "Node " + nodeId + " was taken out of the cluster. To bring it back, start it again.";
     }
 
     private void warnOnce(String why) {

@@ -29,7 +29,8 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>Ratis treats an observer that was added at runtime as a follower. If it loses the leader, it starts an
- *       election, finds that it has no vote, and shuts its server down. So its elections are paused.
+ *       election, finds that it has no vote, and shuts its server down. So does a returning node whose log has its
+ *       removal, but not yet its new admission. So the elections of a node without a vote are paused.
  *   <li>The leader that added such an observer marks it as "initializing" forever. The observer then casts no vote,
  *       even after its promotion, until it sees another leader. So that flag is cleared once its own log lists it as a
  *       member.
@@ -79,10 +80,7 @@ final class OwnVote {
         if (conf.equals(seen) || !division.getInfo().getLifeCycleState().isRunning()) {
             return;
         }
-        boolean votes = votes(conf);
-        // A node that is neither voter nor observer was removed, and keeps its setting. A removed voter may thus start
-        // an election, whose replies tell it of its removal.
-        boolean standing = votes || !observes(conf) && stands;
+        boolean standing = votes(conf);
         if (standing != stands) {
             announce(group, standing);
         }

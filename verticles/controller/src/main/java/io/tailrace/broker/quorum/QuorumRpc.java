@@ -152,13 +152,19 @@ final class QuorumRpc implements RaftServerRpc {
         return reply.toByteArray();
     }
 
+    /**
+     * Ignores the order to shut down, which a leader of Ratis (3.3.0) gives to any candidate that is no longer a voter.
+     * The node may have become an observer, or be about to join again.
+     */
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
         if (!request.getPreVote()) {
             keep(request); // a candidate votes for itself, so make that vote durable first
         }
-        return RequestVoteReplyProto.parseFrom(
-                call(request.getServerRequest(), Kind.REQUEST_VOTE, request.toByteString()));
+        return RequestVoteReplyProto.newBuilder()
+                .mergeFrom(call(request.getServerRequest(), Kind.REQUEST_VOTE, request.toByteString()))
+                .clearShouldShutdown()
+                .build();
     }
 
     @Override

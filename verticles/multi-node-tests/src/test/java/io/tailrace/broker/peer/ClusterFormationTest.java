@@ -179,6 +179,34 @@ class ClusterFormationTest {
     }
 
     @Test
+    void onlyACurrentLeaderTellsANodeOfItsRemoval() throws Exception {
+        List<PeerAddress> told = List.of(address(1), address(2));
+        AtomicInteger requests = new AtomicInteger();
+        AtomicInteger leaderTerm = new AtomicInteger(1);
+        node(1, told, 0)
+                .takePart(
+                        "the cluster",
+                        "directory",
+                        () -> new QuorumView(1, leaderTerm.get(), 1, view(1).voters(), List.of()),
+                        (node, directory, at, observes) -> Future.succeededFuture(requests.incrementAndGet())
+                                .mapEmpty());
+        AtomicInteger removals = new AtomicInteger();
+        ClusterFormation second = node(2, told, 0);
+        second.onRemoval(removals::incrementAndGet);
+        second.takePart(
+                "the cluster",
+                "directory 2",
+                () -> new QuorumView(1, 2, 1, view(1).voters(), List.of()),
+                (node, directory, at, observes) -> Future.failedFuture("not the leader"));
+        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> requests.get() >= 3);
+        assertThat(removals).as("the leader is of an earlier term").hasValue(0);
+
+        leaderTerm.set(2);
+
+        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> removals.get() == 1);
+    }
+
+    @Test
     void newNodesWaitForTheLateNodesOfTheCluster() throws Exception {
         known.set(5);
         List<PeerAddress> told = List.of(new PeerAddress(NAME, port));

@@ -19,6 +19,7 @@ final class RecordingListener implements MetadataLog.Listener {
     private LogPosition position = LogPosition.START;
     private int leader = -1;
     private boolean restored;
+    private String failure = "";
 
     @Override
     public synchronized void onRestored(LogPosition at, byte[] snapshot) {
@@ -46,8 +47,9 @@ final class RecordingListener implements MetadataLog.Listener {
     }
 
     @Override
-    public void onFailed(Throwable cause) {
-        throw new AssertionError(cause);
+    public synchronized void onFailed(Throwable cause) {
+        failure = cause.toString();
+        notifyAll();
     }
 
     @Override
@@ -69,10 +71,18 @@ final class RecordingListener implements MetadataLog.Listener {
         return leader;
     }
 
+    /** Returns why the log has failed, or an empty string. */
+    synchronized String failure() {
+        return failure;
+    }
+
     /** Waits until the condition holds, looked at after each thing that happens. */
     synchronized void await(BooleanSupplier condition) throws InterruptedException, TimeoutException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         while (!condition.getAsBoolean()) {
+            if (!failure.isEmpty()) {
+                throw new AssertionError(failure);
+            }
             long left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
             if (left <= 0) {
                 throw new TimeoutException("still " + texts + ", leader " + leader);

@@ -8,15 +8,16 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.ratis.protocol.exceptions.NotLeaderException;
@@ -31,7 +32,8 @@ final class TestQuorum implements AutoCloseable {
     private final int silenceMs;
     private final long snapshotBytes;
     private final Map<String, PeerTransport.Receiver> receivers = new ConcurrentHashMap<>();
-    private final Set<String> cut = ConcurrentHashMap.newKeySet();
+    private final Map<String, BooleanSupplier> cut = new ConcurrentHashMap<>();
+    private final Map<String, Semaphore> voteReplies = new ConcurrentHashMap<>();
     private final Map<Integer, RatisMetadataLog> logs = new TreeMap<>();
     private final Map<Integer, RecordingListener> listeners = new TreeMap<>();
 
@@ -84,7 +86,7 @@ final class TestQuorum implements AutoCloseable {
 
     private void start(QuorumConfig config) throws IOException {
         Voter self = config.self();
-        RatisMetadataLog log = new RatisMetadataLog(config, new CallTransport(self.address(), receivers, cut));
+        RatisMetadataLog log = new RatisMetadataLog(config, new CallTransport(self.address()));
         RecordingListener listener = new RecordingListener();
         logs.put(self.nodeId(), log);
         listeners.put(self.nodeId(), listener);
@@ -124,7 +126,33 @@ final class TestQuorum implements AutoCloseable {
 
     /** What one node sends to the other is lost from now on. */
     void cut(int from, int to) {
-        cut.add(voter(from).address() + voter(to).address());
+        cutWhile(from, to, () -> true);
+    }
+
+    /** Drops the requests from one node to the other while the condition holds. */
+    void cutWhile(int from, int to, BooleanSupplier condition) {
+        cut.put(link(from, to), condition);
+    }
+
+    void heal() {
+        cut.clear();
+    }
+
+    /** Waits until one node has asked the other for its vote three more times, and so has survived the replies. */
+    void awaitCandidacy(int from, int to) throws InterruptedException, TimeoutException {
+        Semaphore replies = voteReplies(link(from, to));
+        replies.drainPermits();
+        if (!replies.tryAcquire(3, 30, TimeUnit.SECONDS)) {
+            throw new TimeoutException("node " + from + " does not ask node " + to + " for its vote");
+        }
+    }
+
+    private Semaphore voteReplies(String link) {
+        return voteReplies.computeIfAbsent(link, any -> new Semaphore(0));
+    }
+
+    private static String link(int from, int to) {
+        return voter(from).address() + voter(to).address();
     }
 
     /** As {@link #stop}, and the others notice that their connections have ended, as with real ones. */
@@ -200,8 +228,14 @@ final class TestQuorum implements AutoCloseable {
         logs.values().forEach(RatisMetadataLog::close);
     }
 
-    private record CallTransport(String self, Map<String, Receiver> receivers, Set<String> cut)
-            implements PeerTransport {
+    private final class CallTransport implements PeerTransport {
+
+        private final String self;
+
+        CallTransport(String self) {
+            this.self = self;
+        }
+
         @Override
         public void start(Receiver receiver) {
             receivers.put(self, receiver);
@@ -210,10 +244,15 @@ final class TestQuorum implements AutoCloseable {
         @Override
         public byte[] call(int nodeId, String address, Kind kind, byte[] request) throws IOException {
             Receiver receiver = receivers.get(address);
-            if (receiver == null || cut.contains(self + address)) {
+            if (receiver == null
+                    || cut.getOrDefault(self + address, () -> false).getAsBoolean()) {
                 throw new IOException(address + " is not there");
             }
-            return inTime(() -> receiver.receive(kind, request));
+            byte[] reply = inTime(() -> receiver.receive(kind, request));
+            if (kind == Kind.REQUEST_VOTE) {
+                voteReplies(self + address).release();
+            }
+            return reply;
         }
 
         /** As over a network, the wait has a limit: a closing node may not respond. */

@@ -24,6 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +37,8 @@ import org.slf4j.LoggerFactory;
  * Nodes of another cluster are kept apart ({@link ForeignNodes}): their ids mean other nodes here.
  *
  * <p>Messages are small JSON objects: {@code HELLO {nodeId, address, bus, tls, clusterId, candidate}} is answered by {@code {nodeId, address, bus, tls, clusterId,
- * consent, founders, leaderId}}; {@code JOIN {nodeId, directoryId, address, clusterId, observes}} by an empty object, or by a failure as a text.
+ * consent, founders, leaderId}}, to which the leader adds {@code absentInTerm} if the sender is no member of the metadata log;
+ * {@code JOIN {nodeId, directoryId, address, clusterId, observes}} by an empty object, or by a failure as a text.
  */
 public final class ClusterFormation {
 
@@ -71,9 +73,18 @@ public final class ClusterFormation {
      */
     public record Identity(Optional<String> clusterId, boolean begins) {}
 
-    /** A node's response to a greeting. */
+    /**
+     * A node's response to a greeting.
+     *
+     * @param absentInTerm the term of that node if it leads the metadata log and this node is no member; otherwise -1
+     */
     private record Reply(
-            Optional<NodeEndpoints> endpoints, String clusterId, boolean consents, int founders, int leaderId) {}
+            Optional<NodeEndpoints> endpoints,
+            String clusterId,
+            boolean consents,
+            int founders,
+            int leaderId,
+            long absentInTerm) {}
 
     /**
      * The responses to one round of greetings.
@@ -92,6 +103,7 @@ public final class ClusterFormation {
     private final FormationVote vote;
     private final Map<Integer, PeerAddress> found = new ConcurrentHashMap<>();
     private volatile Consumer<NodeEndpoints> greeting = nobody -> {};
+    private volatile Runnable removal = () -> {};
     private volatile String clusterId = "";
     private volatile @Nullable Supplier<QuorumView> quorum;
     private volatile @Nullable Admission admission;
@@ -101,8 +113,11 @@ public final class ClusterFormation {
     /** Greetings still to be left out. */
     private volatile int spared;
 
-    /** Until then this node's log may name it as a member although it was unregistered while it was down. */
-    private volatile boolean hasSeenLeader;
+    /**
+     * True once this node has been a member since it started. Until a leader confirms that, its log may name it although
+     * it was unregistered while it was down.
+     */
+    private volatile boolean hasJoined;
 
     /** A leader contacts a node before it admits it. If it then gives up, the node has a leader, and its old log may name it. */
     private volatile boolean lastJoinFailed;
@@ -135,6 +150,11 @@ public final class ClusterFormation {
     /** @param listener called on an event loop for each node that greets this one or answers its greeting */
     public void onGreeting(Consumer<NodeEndpoints> listener) {
         greeting = listener;
+    }
+
+    /** @param listener called once on an event loop if this node is removed from the metadata log while it runs */
+    public void onRemoval(Runnable listener) {
+        removal = listener;
     }
 
     /** This node may disappear at any time: it neither begins a cluster nor votes in the metadata log. Before {@link #identify}. */
@@ -268,7 +288,8 @@ public final class ClusterFormation {
                 reply.getString("clusterId", ""),
                 Boolean.TRUE.equals(reply.getBoolean("consent")),
                 Objects.requireNonNullElse(reply.getInteger("founders"), 0),
-                Objects.requireNonNullElse(reply.getInteger("leaderId"), -1));
+                Objects.requireNonNullElse(reply.getInteger("leaderId"), -1),
+                Objects.requireNonNullElse(reply.getLong("absentInTerm"), -1L));
     }
 
     private boolean isForeign(String otherClusterId) {
@@ -311,8 +332,12 @@ public final class ClusterFormation {
                     && vote.consent(nodeId, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
             reply.put("consent", consents).put("founders", vote.founderCount());
         }
+        QuorumView view = view();
+        if (view.leaderId() == self.nodeId() && members(view).noneMatch(it -> it.nodeId() == nodeId)) {
+            reply.put("absentInTerm", view.term());
+        }
         return Future.succeededFuture(reply.put("clusterId", clusterId)
-                .put("leaderId", view().leaderId())
+                .put("leaderId", view.leaderId())
                 .toBuffer());
     }
 
@@ -355,12 +380,14 @@ public final class ClusterFormation {
         QuorumView view = view();
         if (view.leaderId() >= 0) {
             waitedMs = 0;
-            hasSeenLeader = true;
         }
         if (view.leaderId() == self.nodeId()) {
             lastJoinFailed = false;
         }
         boolean in = isIn(view, directoryId) && !lastJoinFailed;
+        if (in && view.leaderId() >= 0) {
+            hasJoined = true;
+        }
         int left = spared;
         if (in && view.leaderId() >= 0 && left > 0) {
             spared = left - 1;
@@ -373,9 +400,9 @@ public final class ClusterFormation {
                         reportWait(in ? GREETING_MS : ROUND_MS, leader);
                     }
                 })
-                .compose(leader -> (in && hasSeenLeader) || leader.isEmpty()
+                .compose(leader -> stopped || (in && hasJoined) || leader.isEmpty()
                         ? Future.succeededFuture()
-                        : join(leader.get(), directoryId).andThen(result -> lastJoinFailed = result.failed()))
+                        : join(leader.get(), directoryId))
                 .onFailure(failure -> LOG.info(
                         "node={} could not join the cluster yet, retrying: {}", self.nodeId(), failure.getMessage()))
                 .onComplete(any -> participateIn(in ? GREETING_MS : ROUND_MS, directoryId));
@@ -410,12 +437,33 @@ public final class ClusterFormation {
     }
 
     private boolean isIn(QuorumView view, String directoryId) {
-        return java.util.stream.Stream.concat(view.voters().stream(), view.observers().stream())
+        return members(view)
                 .anyMatch(it -> it.nodeId() == self.nodeId() && it.directoryId().equals(directoryId));
+    }
+
+    private static Stream<QuorumView.Member> members(QuorumView view) {
+        return Stream.concat(view.voters().stream(), view.observers().stream());
+    }
+
+    /**
+     * Stops a node that was removed while it ran. Its heartbeats do not tell it if the controller has changed meanwhile,
+     * and if it joined again, the log would keep a member that is gone. A leader of an earlier term does not count,
+     * because it may have missed the admission.
+     */
+    private void stopIfRemoved(Replies replies) {
+        long term = view().term();
+        if (hasJoined
+                && !stopped
+                && replies.byAddress().values().stream()
+                        .anyMatch(it -> it.absentInTerm() >= term && !isForeign(it.clusterId()))) {
+            stop();
+            removal.run();
+        }
     }
 
     private Future<Optional<PeerAddress>> greetAllForLeader() {
         return greetAll(false).map(replies -> {
+            stopIfRemoved(replies);
             List<ForeignNodes.Node> met = foreignAmong(replies);
             foreign.update(clusterId, met);
             spared = replies.complete() && met.isEmpty() ? GREETINGS_SPARED - 1 : 0;
@@ -447,6 +495,8 @@ public final class ClusterFormation {
                 .put("clusterId", clusterId)
                 .put("observes", observes);
         return peers.call(leader, PeerVerticle.JOIN, join.toBuffer(), JOIN_TIMEOUT_MS)
+                .andThen(result -> lastJoinFailed = result.failed())
+                .onSuccess(admitted -> hasJoined = true)
                 .mapEmpty();
     }
 
