@@ -9,6 +9,7 @@ import io.tailrace.cluster.metadata.MetadataLog;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 
 /** Connects a {@link NodeCore} to the other nodes. A broker uses Ratis and sockets for this, and the simulation does not. */
@@ -36,9 +37,10 @@ public interface ClusterLinks {
     /**
      * Joins the metadata log, and admits other nodes from now on.
      *
+     * @param inTouch returns true while the controller accepts the heartbeats of this node
      * @param removed runs if this node is removed from the metadata log after it has joined
      */
-    void takePart(MetaProperties directory, MetadataLog log, Runnable removed);
+    void takePart(MetaProperties directory, MetadataLog log, BooleanSupplier inTouch, Runnable removed);
 
     /** Stops admitting other nodes. */
     void leave();

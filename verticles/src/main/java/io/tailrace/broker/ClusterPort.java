@@ -26,6 +26,7 @@ import io.vertx.core.internal.VertxInternal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 
 /**
@@ -166,8 +167,8 @@ final class ClusterPort implements ClusterLinks {
     }
 
     @Override
-    public void takePart(MetaProperties directory, MetadataLog log, Runnable removed) {
-        formation.ifPresent(it -> it.onRemoval(removed));
+    public void takePart(MetaProperties directory, MetadataLog log, BooleanSupplier inTouch, Runnable removed) {
+        formation.ifPresent(it -> it.onRemoval(inTouch, removed));
         formation.ifPresent(it -> it.takePart(
                 directory.clusterId(),
                 directory.directoryId(),

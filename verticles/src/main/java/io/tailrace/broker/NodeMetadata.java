@@ -130,7 +130,7 @@ final class NodeMetadata {
     /** Opens the metadata log, and has this node let into it. */
     Future<?> start() {
         Future<Void> known = plane.start();
-        links.takePart(directory, log, plane::removed);
+        links.takePart(directory, log, plane::inTouch, plane::removed);
         return known;
     }
 

@@ -103,9 +103,10 @@ class RemovedNodesIT {
             cluster.eventually(() -> assertThat(cluster.printed(4)).anyMatch(it -> it.contains("node 4 serves")));
             cluster.pause(4);
             awaitNodes(cluster, admin, 3);
-            int controller = admin.describeMetadataQuorum().quorumInfo().get().leaderId();
-            admin.unregisterBroker(4).all().get(60, TimeUnit.SECONDS);
-            cluster.stop(controller);
+            try (Admin fresh = cluster.admin(1)) { // the other client may still ask the hanging node
+                fresh.unregisterBroker(4).all().get(60, TimeUnit.SECONDS);
+                cluster.stop(fresh.describeMetadataQuorum().quorumInfo().get().leaderId());
+            }
 
             cluster.resume(4);
 

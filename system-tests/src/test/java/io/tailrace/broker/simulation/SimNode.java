@@ -29,6 +29,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
@@ -227,7 +228,7 @@ final class SimNode implements ClusterLinks {
     }
 
     @Override
-    public void takePart(MetaProperties directory, MetadataLog log, Runnable removed) {}
+    public void takePart(MetaProperties directory, MetadataLog log, BooleanSupplier inTouch, Runnable removed) {}
 
     @Override
     public void leave() {}

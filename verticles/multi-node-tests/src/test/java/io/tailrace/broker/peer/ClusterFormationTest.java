@@ -192,7 +192,7 @@ class ClusterFormationTest {
                                 .mapEmpty());
         AtomicInteger removals = new AtomicInteger();
         ClusterFormation second = node(2, told, 0);
-        second.onRemoval(removals::incrementAndGet);
+        second.onRemoval(() -> true, removals::incrementAndGet);
         second.takePart(
                 "the cluster",
                 "directory 2",
@@ -204,6 +204,21 @@ class ClusterFormationTest {
         leaderTerm.set(2);
 
         Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> removals.get() == 1);
+    }
+
+    @Test
+    void aNodeJoinsThroughALeaderThatIsNotInItsList() throws Exception {
+        List<PeerAddress> told = List.of(address(1));
+        member(1, told, "the cluster", () -> 2);
+        Set<Integer> admitted = ConcurrentHashMap.newKeySet();
+        node(2, told, 0).takePart("the cluster", "directory", () -> view(2), (node, directory, at, observes) -> {
+            admitted.add(node);
+            return Future.succeededFuture();
+        });
+
+        member(3, told, "the cluster", () -> -1);
+
+        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> admitted.contains(3));
     }
 
     @Test

@@ -22,8 +22,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * Nodes of another cluster are kept apart ({@link ForeignNodes}): their ids mean other nodes here.
  *
  * <p>Messages are small JSON objects: {@code HELLO {nodeId, address, bus, tls, clusterId, candidate}} is answered by {@code {nodeId, address, bus, tls, clusterId,
- * consent, founders, leaderId}}, to which the leader adds {@code absentInTerm} if the sender is no member of the metadata log;
+ * consent, founders, leaderId, leaderAddress}}, to which the leader adds {@code absentInTerm} if the sender is no member of the metadata log;
  * {@code JOIN {nodeId, directoryId, address, clusterId, observes}} by an empty object, or by a failure as a text.
  */
 public final class ClusterFormation {
@@ -76,6 +78,7 @@ public final class ClusterFormation {
     /**
      * A node's response to a greeting.
      *
+     * @param leaderAddress empty if that node leads, or does not know the address
      * @param absentInTerm the term of that node if it leads the metadata log and this node is no member; otherwise -1
      */
     private record Reply(
@@ -84,6 +87,7 @@ public final class ClusterFormation {
             boolean consents,
             int founders,
             int leaderId,
+            Optional<PeerAddress> leaderAddress,
             long absentInTerm) {}
 
     /**
@@ -103,12 +107,16 @@ public final class ClusterFormation {
     private final FormationVote vote;
     private final Map<Integer, PeerAddress> found = new ConcurrentHashMap<>();
     private volatile Consumer<NodeEndpoints> greeting = nobody -> {};
+    private volatile BooleanSupplier inTouch = () -> true;
     private volatile Runnable removal = () -> {};
     private volatile String clusterId = "";
     private volatile @Nullable Supplier<QuorumView> quorum;
     private volatile @Nullable Admission admission;
     private volatile boolean stopped;
     private volatile boolean observes;
+
+    /** The leader's address as other nodes have named it. The leader need not be among the configured addresses. */
+    private volatile Set<PeerAddress> referred = Set.of();
 
     /** Greetings still to be left out. */
     private volatile int spared;
@@ -152,8 +160,12 @@ public final class ClusterFormation {
         greeting = listener;
     }
 
-    /** @param listener called once on an event loop if this node is removed from the metadata log while it runs */
-    public void onRemoval(Runnable listener) {
+    /**
+     * @param heartbeatsAccepted while it is false, no greeting is left out
+     * @param listener called once on an event loop if this node is removed from the metadata log while it runs
+     */
+    public void onRemoval(BooleanSupplier heartbeatsAccepted, Runnable listener) {
+        inTouch = heartbeatsAccepted;
         removal = listener;
     }
 
@@ -237,12 +249,13 @@ public final class ClusterFormation {
         vertx.timer(delayMs, TimeUnit.MILLISECONDS).onSuccess(any -> round(candidate, identified));
     }
 
-    /** Greets the configured addresses and the nodes that have greeted this one. Never fails. */
+    /** Greets the configured addresses, the leader, and the nodes that have greeted this one. Never fails. */
     private Future<Replies> greetAll(boolean candidate) {
         JsonObject hello = self.toJson().put("clusterId", clusterId).put("candidate", candidate);
         return names.resolve().compose(listed -> {
             Set<PeerAddress> others = new HashSet<>(found.values());
             listed.values().forEach(others::addAll);
+            others.addAll(referred);
             others.remove(self.address());
             Map<PeerAddress, Reply> replies = new ConcurrentHashMap<>();
             List<Future<?>> asked = others.stream()
@@ -289,6 +302,7 @@ public final class ClusterFormation {
                 Boolean.TRUE.equals(reply.getBoolean("consent")),
                 Objects.requireNonNullElse(reply.getInteger("founders"), 0),
                 Objects.requireNonNullElse(reply.getInteger("leaderId"), -1),
+                Optional.ofNullable(reply.getString("leaderAddress")).map(PeerAddress::parse),
                 Objects.requireNonNullElse(reply.getLong("absentInTerm"), -1L));
     }
 
@@ -333,6 +347,7 @@ public final class ClusterFormation {
             reply.put("consent", consents).put("founders", vote.founderCount());
         }
         QuorumView view = view();
+        addressOf(view.leaderId()).ifPresent(it -> reply.put("leaderAddress", it.toString()));
         if (view.leaderId() == self.nodeId() && members(view).noneMatch(it -> it.nodeId() == nodeId)) {
             reply.put("absentInTerm", view.term());
         }
@@ -389,7 +404,7 @@ public final class ClusterFormation {
             hasJoined = true;
         }
         int left = spared;
-        if (in && view.leaderId() >= 0 && left > 0) {
+        if (in && view.leaderId() >= 0 && left > 0 && inTouch.getAsBoolean()) {
             spared = left - 1;
             participateIn(GREETING_MS, directoryId);
             return;
@@ -467,10 +482,11 @@ public final class ClusterFormation {
             List<ForeignNodes.Node> met = foreignAmong(replies);
             foreign.update(clusterId, met);
             spared = replies.complete() && met.isEmpty() ? GREETINGS_SPARED - 1 : 0;
-            return replies.byAddress().values().stream()
+            List<Reply> led = replies.byAddress().values().stream()
                     .filter(it -> it.leaderId() >= 0 && !isForeign(it.clusterId()))
-                    .flatMap(it -> addressOf(it.leaderId()).stream())
-                    .findFirst();
+                    .toList();
+            referred = led.stream().flatMap(it -> it.leaderAddress().stream()).collect(Collectors.toSet());
+            return led.stream().flatMap(it -> addressOf(it.leaderId()).stream()).findFirst();
         });
     }
 
