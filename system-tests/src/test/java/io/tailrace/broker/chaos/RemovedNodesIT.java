@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.broker.net.RawClient;
 import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
+import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +22,12 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.message.UnregisterBrokerRequestData;
+import org.apache.kafka.common.message.UnregisterBrokerResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -77,7 +84,7 @@ class RemovedNodesIT {
             cluster.start(2, oneVoter);
             cluster.eventually(() -> assertThat(cluster.printed(2)).anyMatch(it -> it.contains("node 2 serves")));
 
-            admin.unregisterBroker(2).all().get(60, TimeUnit.SECONDS);
+            assertThat(unregisterThroughItself(cluster, 2)).isEqualTo(Errors.NONE);
 
             cluster.eventually(() -> assertThat(cluster.isRunning(2)).isFalse());
             assertThat(cluster.printed(2)).anyMatch(it -> it.contains("Node 2 was taken out of the cluster"));
@@ -164,6 +171,15 @@ class RemovedNodesIT {
             });
             cluster.kill(2);
             cluster.eventually(() -> assertThat(Http.get(ready).statusCode()).isEqualTo(200));
+        }
+    }
+
+    /** An admin client sends the request to any node, also to the one that it removes. */
+    private static Errors unregisterThroughItself(ClusterProcesses cluster, int node) throws IOException {
+        try (RawClient client = new RawClient(Utils.getPort(cluster.address(node)))) {
+            client.send(ApiKeys.UNREGISTER_BROKER, 0, 0, new UnregisterBrokerRequestData().setBrokerId(node));
+            return Errors.forCode(client.receive(ApiKeys.UNREGISTER_BROKER, 0, 0, new UnregisterBrokerResponseData())
+                    .errorCode());
         }
     }
 

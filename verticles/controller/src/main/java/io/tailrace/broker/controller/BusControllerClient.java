@@ -15,6 +15,7 @@ import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerReply.HeartbeatTaken;
 import io.tailrace.cluster.metadata.ControllerReply.Refused;
 import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.ControllerRequest.UnregisterBroker;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.QuorumView;
 import io.vertx.core.AsyncResult;
@@ -91,7 +92,9 @@ final class BusControllerClient implements ControllerClient {
                         BusControllerClient::isRetriable,
                         retries -> ask(retries == 0 ? request : repeated(request), deadline.remainingMs()))
                 .compose(
-                        answer -> untilApplied((Answer) answer, deadline.remainingMs()),
+                        answer -> isOwnRemoval(request, (Answer) answer)
+                                ? Future.succeededFuture(((Answer) answer).reply())
+                                : untilApplied((Answer) answer, deadline.remainingMs()),
                         BusControllerClient::unanswered)
                 .onComplete(any -> inFlight.decrementAndGet());
     }
@@ -130,10 +133,14 @@ final class BusControllerClient implements ControllerClient {
                 controller, call, timeoutMs, image -> image.controllerId() >= 0 && image.controllerId() != controller);
     }
 
+    private boolean isOwnRemoval(ControllerCall request, Answer answer) {
+        return answer.reply() instanceof HeartbeatTaken beat
+                ? beat.outcome().error() == Errors.BROKER_ID_NOT_REGISTERED
+                : request instanceof Ask ask && ask.request() instanceof UnregisterBroker it && it.nodeId() == nodeId;
+    }
+
     private Future<ControllerReply> untilApplied(Answer answer, long timeoutMs) {
-        boolean isRemoved =
-                answer.reply() instanceof HeartbeatTaken it && it.outcome().error() == Errors.BROKER_ID_NOT_REGISTERED;
-        if (isRemoved || images.image().version() >= answer.version()) {
+        if (images.image().version() >= answer.version()) {
             return Future.succeededFuture(answer.reply());
         }
         Waiting entry = new Waiting(answer.version(), Promise.promise());
