@@ -59,6 +59,9 @@ public final class Broker {
      */
     public static final long STOP_TIMEOUT_MS = 60_000;
 
+    /** A stop that takes longer than this is probably stuck. On a busy machine, an ordinary one takes some seconds. */
+    private static final long SLOW_STOP_MS = 10_000;
+
     /**
      * A node joins Hazelcast's membership when it serves, because joining slows its start. A node that waits for others
      * joins after this time, because only the membership finds nodes of earlier releases.
@@ -133,7 +136,7 @@ public final class Broker {
     /** Logs the reason only if stopping takes a while: the caller reports it afterwards. */
     private Future<Void> giveUp(Throwable failure) {
         Future<Void> stopped = stop();
-        stopped.timeout(1, TimeUnit.SECONDS)
+        stopped.timeout(SLOW_STOP_MS, TimeUnit.MILLISECONDS)
                 .onFailure(slow -> LOG.error(
                         "node={} cannot start, and stops: {}", config.node().id(), failure.toString()));
         return stopped.timeout(STOP_TIMEOUT_MS, TimeUnit.MILLISECONDS)
