@@ -2,6 +2,7 @@
 package io.tailrace.cluster.metadata;
 
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * One node's view of the metadata quorum. Only the leader knows the progress of the others.
@@ -15,6 +16,11 @@ public record QuorumView(int leaderId, long term, long endIndex, List<Member> vo
     public QuorumView {
         voters = List.copyOf(voters);
         observers = List.copyOf(observers);
+    }
+
+    /** Returns the voters and the observers. */
+    public Stream<Member> members() {
+        return Stream.concat(voters.stream(), observers.stream());
     }
 
     public List<Integer> voterIds() {

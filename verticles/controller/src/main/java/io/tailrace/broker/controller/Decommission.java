@@ -5,7 +5,6 @@ import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.cluster.metadata.QuorumView;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,8 +47,7 @@ final class Decommission {
         if (leaving == nodeId && quorum.voters().size() > 1) {
             return change.handOver(vertx);
         }
-        boolean takesPart = Stream.concat(quorum.voters().stream(), quorum.observers().stream())
-                .anyMatch(it -> it.nodeId() == leaving);
+        boolean takesPart = quorum.members().anyMatch(it -> it.nodeId() == leaving);
         if (leaving == nodeId || !takesPart) {
             return Future.succeededFuture();
         }

@@ -252,7 +252,7 @@ final class Heartbeat {
         return Future.succeededFuture();
     }
 
-    /** Ends the heartbeats and stops the node, because it was removed from the cluster. Call this on the context. */
+    /** Stops the heartbeats and the node after its removal from the cluster. Must run on the controller's context. */
     void removed() {
         stopped = true;
         released.tryComplete();

@@ -26,7 +26,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -115,15 +114,15 @@ public final class ClusterFormation {
     private volatile boolean stopped;
     private volatile boolean observes;
 
-    /** The leader's address as other nodes have named it. The leader need not be among the configured addresses. */
+    /** The leader addresses from the last HELLO responses. The bootstrap list may not contain the leader. */
     private volatile Set<PeerAddress> referred = Set.of();
 
     /** Greetings still to be left out. */
     private volatile int spared;
 
     /**
-     * True once this node has been a member since it started. Until a leader confirms that, its log may name it although
-     * it was unregistered while it was down.
+     * True once this process has joined the metadata log. The local log alone does not prove that, because the node may
+     * have been unregistered while it was down.
      */
     private volatile boolean hasJoined;
 
@@ -161,7 +160,7 @@ public final class ClusterFormation {
     }
 
     /**
-     * @param heartbeatsAccepted while it is false, no greeting is left out
+     * @param heartbeatsAccepted while it returns false, HELLO is sent in every round to detect a removal early
      * @param listener called once on an event loop if this node is removed from the metadata log while it runs
      */
     public void onRemoval(BooleanSupplier heartbeatsAccepted, Runnable listener) {
@@ -249,7 +248,7 @@ public final class ClusterFormation {
         vertx.timer(delayMs, TimeUnit.MILLISECONDS).onSuccess(any -> round(candidate, identified));
     }
 
-    /** Greets the configured addresses, the leader, and the nodes that have greeted this one. Never fails. */
+    /** Sends HELLO to the bootstrap addresses, the leader, and all known nodes. The future never fails. */
     private Future<Replies> greetAll(boolean candidate) {
         JsonObject hello = self.toJson().put("clusterId", clusterId).put("candidate", candidate);
         return names.resolve().compose(listed -> {
@@ -348,7 +347,7 @@ public final class ClusterFormation {
         }
         QuorumView view = view();
         addressOf(view.leaderId()).ifPresent(it -> reply.put("leaderAddress", it.toString()));
-        if (view.leaderId() == self.nodeId() && members(view).noneMatch(it -> it.nodeId() == nodeId)) {
+        if (view.leaderId() == self.nodeId() && view.members().noneMatch(it -> it.nodeId() == nodeId)) {
             reply.put("absentInTerm", view.term());
         }
         return Future.succeededFuture(reply.put("clusterId", clusterId)
@@ -452,18 +451,13 @@ public final class ClusterFormation {
     }
 
     private boolean isIn(QuorumView view, String directoryId) {
-        return members(view)
+        return view.members()
                 .anyMatch(it -> it.nodeId() == self.nodeId() && it.directoryId().equals(directoryId));
     }
 
-    private static Stream<QuorumView.Member> members(QuorumView view) {
-        return Stream.concat(view.voters().stream(), view.observers().stream());
-    }
-
     /**
-     * Stops a node that was removed while it ran. Its heartbeats do not tell it if the controller has changed meanwhile,
-     * and if it joined again, the log would keep a member that is gone. A leader of an earlier term does not count,
-     * because it may have missed the admission.
+     * Stops this node if the leader no longer lists it. Heartbeats cannot detect that after a controller change, because
+     * they still go to the old controller. A leader of an earlier term is ignored: it may have missed the admission.
      */
     private void stopIfRemoved(Replies replies) {
         long term = view().term();
