@@ -52,7 +52,7 @@ final class BackupDeployment implements CommandConfigsApi.Resource, BackupCopy {
                                 bus,
                                 metadata.view(),
                                 metadata.controller(),
-                                metadata::inTouch,
+                                metadata.lease()::isHeld,
                                 metadata.properties()::layers,
                                 nodes,
                                 markers,

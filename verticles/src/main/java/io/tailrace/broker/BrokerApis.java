@@ -301,7 +301,7 @@ final class BrokerApis {
         MetadataView view = metadata.view();
         return List.of(
                 new OffsetCommitApi(groups, view, authorizer),
-                new OffsetFetchApi(groups, view, authorizer, metadata::inTouch),
+                new OffsetFetchApi(groups, view, authorizer, metadata.lease()),
                 new FindCoordinatorApi(view, topics, groups, authorizer),
                 new JoinGroupApi(groups, connections, authorizer),
                 new HeartbeatApi(groups, connections, authorizer),

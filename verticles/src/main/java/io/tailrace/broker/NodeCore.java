@@ -251,7 +251,7 @@ public final class NodeCore {
                 metadata::logLost,
                 metadata.controller(),
                 metadata.incarnationId(),
-                metadata::inTouch,
+                metadata.lease(),
                 new MovePace(config.node().id()),
                 tiering.store());
         List<Future<?>> started = new ArrayList<>();

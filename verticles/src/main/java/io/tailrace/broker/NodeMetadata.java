@@ -22,6 +22,7 @@ import io.tailrace.cluster.config.KafkaConfigPolicy;
 import io.tailrace.cluster.controller.ControllerConfig;
 import io.tailrace.cluster.metadata.BrokerImage.Endpoint;
 import io.tailrace.cluster.metadata.Incarnation;
+import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.cluster.metadata.MetadataRecord;
 import io.tailrace.cluster.metadata.MetadataView;
@@ -99,14 +100,8 @@ final class NodeMetadata {
         return plane.incarnationId();
     }
 
-    /** Whether the controller has heard of this node just now. From any thread. */
-    boolean inTouch() {
-        return plane.inTouch();
-    }
-
-    /** See {@link ControlPlane#isUpToDate}. */
-    boolean isUpToDate() {
-        return plane.isUpToDate();
+    Lease lease() {
+        return plane::inTouch;
     }
 
     /** See {@link ControlPlane#silenceMs}. */

@@ -26,7 +26,7 @@ final class RegistryDeployment {
                 bus,
                 new ClusterLogs(vertx, nodeId, bus, metadata.view(), calls),
                 new CoordinatorTopics(metadata.view(), metadata.controller(), registry.topics()),
-                metadata::isUpToDate);
+                metadata.lease());
         return new NodeRegistry(deps, registry.isEnabled());
     }
 }

@@ -113,7 +113,7 @@ class CopyingTest {
         append(1, key, 0, 10);
         assertThat(nodes.get(1).fetched(key, 11)).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
 
-        nodes.get(1).inTouch(false);
+        nodes.get(1).hasLease(false);
 
         assertThat(nodes.get(1).fetched(key, 11)).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
         assertThat(nodes.get(1).fetched(key, 10)).isEqualTo(Errors.NONE);
@@ -126,7 +126,7 @@ class CopyingTest {
         until(() -> nodes.get(1).append(key, "a", 7, 0, 30_000).error() == Errors.NONE);
         assertThat(nodes.get(1).append(key, "c", 7, 2, 30_000).error()).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
 
-        nodes.get(1).inTouch(false);
+        nodes.get(1).hasLease(false);
 
         assertThat(nodes.get(1).append(key, "c", 7, 2, 30_000).error()).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
         assertThat(nodes.get(1).append(key, "b", 7, 1, 30_000).error()).isEqualTo(Errors.NONE);

@@ -73,7 +73,7 @@ final class TestNode implements AutoCloseable {
     private final Uuid incarnation = Uuid.randomUuid();
     private final FailingDisk disk = new FailingDisk();
     private final List<PartitionLogVerticle> logs = new ArrayList<>();
-    private volatile boolean inTouch = true;
+    private volatile boolean hasLease = true;
     private final List<String> deployed = new CopyOnWriteArrayList<>();
 
     TestNode(int id, Path directory, TestController controller, TestWire wire) {
@@ -114,7 +114,7 @@ final class TestNode implements AutoCloseable {
                 () -> {},
                 controller,
                 incarnation,
-                () -> inTouch,
+                () -> hasLease,
                 new MovePace(id),
                 Optional.empty());
         for (int shard = 0; shard < shards; shard++) {
@@ -287,8 +287,8 @@ final class TestNode implements AutoCloseable {
     }
 
     /** Whether the node believes that the controller hears of it. */
-    void inTouch(boolean is) {
-        inTouch = is;
+    void hasLease(boolean is) {
+        hasLease = is;
     }
 
     /** The error that a consumer gets when it continues at an offset. */

@@ -4,6 +4,7 @@ package io.tailrace.broker.log;
 import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.cluster.bus.Append;
+import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.replication.LeaderEffect;
 import io.tailrace.cluster.replication.LeaderEvent;
@@ -16,7 +17,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -61,8 +61,8 @@ final class LeaderHost {
             IsrProposals proposals,
             ReplicaWindows windows,
             LogMetrics meters,
-            BooleanSupplier inTouch) {
-        this.order = new ProducerOrder(inTouch);
+            Lease lease) {
+        this.order = new ProducerOrder(lease);
         this.windows = windows;
         this.replies = replies;
         this.deadlines = deadlines;

@@ -9,6 +9,7 @@ import io.tailrace.cluster.bus.FindWrittenEnd;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.log.LogDirectories;
@@ -33,8 +34,10 @@ final class Lookups {
 
     private final HostedPartitions partitions;
     private final LogDirectories directories;
+    private final Lease lease;
 
-    Lookups(HostedPartitions partitions, LogDirectories directories) {
+    Lookups(HostedPartitions partitions, LogDirectories directories, Lease lease) {
+        this.lease = lease;
         this.partitions = partitions;
         this.directories = directories;
     }
@@ -103,7 +106,7 @@ final class Lookups {
         return timestamp >= 0 || timestamp == ListOffsetsRequest.MAX_TIMESTAMP;
     }
 
-    private static ListOffsets.Result offset(HostedPartition partition, long timestamp, Isolation isolation) {
+    private ListOffsets.Result offset(HostedPartition partition, long timestamp, Isolation isolation) {
         PartitionLog log = partition.log();
         long highWatermark = partition.leader().highWatermark();
         long end =
@@ -113,10 +116,10 @@ final class Lookups {
                     case READ_COMMITTED -> log.lastStableOffset(highWatermark);
                 };
         int epoch = partition.leader().leaderEpoch();
-        if (isolation != Isolation.LOG_END
-                && !isEarliest(timestamp)
-                && !partition.leader().knowsHighWatermark()) {
-            // KIP-207: a new leader's high watermark may still be too low.
+        boolean knowsEnd =
+                partition.leader().knowsHighWatermark() && (!partition.leader().hasFollowers() || lease.isHeld());
+        if (isolation != Isolation.LOG_END && !isEarliest(timestamp) && !knowsEnd) {
+            // A new leader's high watermark may still be too low (KIP-207), and so may that of a replaced leader.
             return ListOffsets.Result.refused(Errors.OFFSET_NOT_AVAILABLE);
         }
         if (timestamp == ListOffsetsRequest.LATEST_TIMESTAMP) {

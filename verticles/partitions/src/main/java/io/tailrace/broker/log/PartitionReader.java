@@ -4,6 +4,7 @@ package io.tailrace.broker.log;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.LogRead;
@@ -16,7 +17,6 @@ import io.tailrace.protocol.time.SteadyClock;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -34,22 +34,20 @@ final class PartitionReader {
     /** Clients retry KAFKA_STORAGE_ERROR in silence. They pass this error to the application, with the offset. */
     private static final ReadVerdict LOST = new ReadVerdict.Refused(Errors.CORRUPT_MESSAGE);
 
-    private final BooleanSupplier inTouch;
+    private final Lease lease;
     private final boolean followersServe;
     private final ShardLog shardLog;
     private final ReplicaWindows windows;
     private final SmallReads smallReads = new SmallReads();
 
     /**
-     * @param inTouch returns true if the controller has recently accepted a heartbeat of this node. If not, another
-     *     node may have become the leader of its partitions
      * @param followersServe true if consumers read from followers, so that the leader must track the high watermark
      *     that it has sent to each follower
      */
-    PartitionReader(ShardLog shardLog, BooleanSupplier inTouch, boolean followersServe, ReplicaWindows windows) {
+    PartitionReader(ShardLog shardLog, Lease lease, boolean followersServe, ReplicaWindows windows) {
         this.windows = windows;
         this.shardLog = shardLog;
-        this.inTouch = inTouch;
+        this.lease = lease;
         this.followersServe = followersServe;
     }
 
@@ -130,7 +128,7 @@ final class PartitionReader {
      */
     private ReadVerdict beyondTheEnd(boolean isReplica) {
         return new ReadVerdict.Refused(
-                isReplica || inTouch.getAsBoolean() ? Errors.OFFSET_OUT_OF_RANGE : Errors.NOT_LEADER_OR_FOLLOWER);
+                isReplica || lease.isHeld() ? Errors.OFFSET_OUT_OF_RANGE : Errors.NOT_LEADER_OR_FOLLOWER);
     }
 
     /**

@@ -125,15 +125,14 @@ final class Shard implements ReadPipeline.Host {
         shardLog = openLogs(shard, settings, deps, nowMs);
         deadlines = new DeadlineWheel(nowMs);
         ReplicaWindows windows = new ReplicaWindows(settings.nodeId(), settings.replicaLagMaxMs());
-        PartitionReader reader = new PartitionReader(shardLog, deps.inTouch(), settings.followersServe(), windows);
+        PartitionReader reader = new PartitionReader(shardLog, deps.lease(), settings.followersServe(), windows);
         TouchedPartitions touched = new TouchedPartitions(recent);
         PageLoader loader = new PageLoader(shard, new SyncPriority(deps.meters()));
         RemoteReads remote = new RemoteReads(context, deps.remoteStore());
         pipeline = new ReadPipeline(context, replies, reader, recent, loader, remote, this);
         parked = new ParkedReads(replies, deadlines, pipeline, settings.followersServe());
         proposals = new IsrProposals(context, deps.controller(), settings.nodeId());
-        leaders =
-                new LeaderHost(replies, deadlines, touched, parked, proposals, windows, deps.meters(), deps.inTouch());
+        leaders = new LeaderHost(replies, deadlines, touched, parked, proposals, windows, deps.meters(), deps.lease());
         reads = new Reads(replies, leaders, parked, reader, windows, settings.followersServe());
         failures = new FailureReports(context, deps.controller(), settings.nodeId());
         FollowerPages pages = new FollowerPages(LinuxCalls::releasePages, settings.followersServe());
@@ -145,7 +144,7 @@ final class Shard implements ReadPipeline.Host {
         partitions = new HostedPartitions(shard, settings, deps, shardLog, leaders, followers, parked, comparisons);
         backPressure = new BackPressure(windows, leaders, partitions, deps.meters());
         cleanables = new Cleanables(partitions);
-        lookups = new Lookups(partitions, deps.directories());
+        lookups = new Lookups(partitions, deps.directories(), deps.lease());
         offsets = new OffsetLookups(pipeline, deadlines, partitions, lookups);
         deletions = new Deletions(replies, deadlines, leaders, deps.controller());
         commit = new GroupCommit(

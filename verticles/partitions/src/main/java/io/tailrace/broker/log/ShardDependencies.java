@@ -5,10 +5,10 @@ import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.controller.ControllerClient;
 import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.log.LogDirectories;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
@@ -18,8 +18,6 @@ import org.apache.kafka.common.Uuid;
  *
  * @param incarnationId identifies this process. A metadata image that does not have it predates the process's
  *     registration
- * @param inTouch returns true if the controller has just accepted a heartbeat, so that the node's leaderships are
- *     current
  * @param layers returns the settings that topics inherit on this node
  * @param meters the shard's metrics
  * @param onLogLost called from a shard's thread when a log went offline: acknowledged records may be missing from this
@@ -37,6 +35,6 @@ public record ShardDependencies(
         Runnable onLogLost,
         ControllerClient controller,
         Uuid incarnationId,
-        BooleanSupplier inTouch,
+        Lease lease,
         MovePace movePace,
         Optional<RemoteStore> remoteStore) {}

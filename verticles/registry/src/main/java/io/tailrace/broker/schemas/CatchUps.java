@@ -10,7 +10,6 @@ import io.tailrace.schemas.registry.RegistryRecord;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.jspecify.annotations.Nullable;
@@ -40,18 +39,11 @@ final class CatchUps {
 
     private final RegistryDependencies deps;
     private final SchemaTail tail;
-    private final Function<Deadline, Future<Long>> endOffset;
     private boolean isRunning;
     private @Nullable Promise<Void> next;
     private @Nullable Outage outage;
 
-    /** Creates an instance that gets the end offset by ListOffsets, which also works while there is no controller. */
     CatchUps(RegistryDependencies deps, SchemaTail tail) {
-        this(deps, tail, deadline -> committedEnd(deps, tail, deadline));
-    }
-
-    CatchUps(RegistryDependencies deps, SchemaTail tail, Function<Deadline, Future<Long>> endOffset) {
-        this.endOffset = endOffset;
         this.deps = deps;
         this.tail = tail;
     }
@@ -88,8 +80,7 @@ final class CatchUps {
         }
         int leaderEpoch = deps.leaderEpoch();
         long timeoutMs = tail.isLoaded() ? TIMEOUT_MS : LOAD_TIMEOUT_MS;
-        endOffset
-                .apply(Deadline.after(timeoutMs))
+        committedEnd(Deadline.after(timeoutMs))
                 .timeout(timeoutMs, TimeUnit.MILLISECONDS)
                 .recover(failure -> Future.failedFuture(RegistryError.NO_LEADER.because(
                         "The leader of " + RegistryRecord.TOPIC + " is unreachable; retry in a moment")))
@@ -101,7 +92,7 @@ final class CatchUps {
                 });
     }
 
-    private static Future<Long> committedEnd(RegistryDependencies deps, SchemaTail tail, Deadline deadline) {
+    private Future<Long> committedEnd(Deadline deadline) {
         return Retry.until(
                         deps.vertx(),
                         deadline,

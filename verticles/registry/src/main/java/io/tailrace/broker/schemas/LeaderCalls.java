@@ -15,8 +15,6 @@ import io.vertx.core.Future;
 import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.eventbus.ReplyFailure;
-import java.util.List;
-import java.util.Map;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,9 +31,6 @@ final class LeaderCalls {
 
     private static final Backoff BACKOFF = Backoff.fixed(100);
     private static final long REPLY_MS = SchemaWriter.TIMEOUT_MS + 2_000;
-
-    /** A read-only request, sent only for the end offset in its reply. Earlier releases have no request for that. */
-    private static final RegistryRequest NO_CHANGE = new RegistryRequest("GET", List.of("config"), Map.of(), "", true);
 
     private final RegistryDependencies deps;
     private final Function<RegistryRequest, Future<WriteOutcome>> local;
@@ -65,13 +60,6 @@ final class LeaderCalls {
                 BACKOFF,
                 outcome -> outcome.succeeded() && outcome.result().mayRetry(),
                 retries -> attempt(request));
-    }
-
-    /** Asks the leader for its log end offset. Fails if it has lost contact with the controller, and so may be stale. */
-    Future<Long> confirmedEnd(Deadline deadline) {
-        return send(NO_CHANGE, deadline)
-                .expecting(outcome -> outcome.response().isOk())
-                .map(WriteOutcome::endOffset);
     }
 
     private static int leader(ClusterImage image) {

@@ -89,10 +89,6 @@ public final class NodeRegistry implements SchemaRegistry {
                     .recover(failure -> failure instanceof RegistryException
                             ? onHost(host::catchUp).compose(current -> decide.get())
                             : Future.failedFuture(failure))
-                    .recover(failure ->
-                            failure instanceof RegistryException it && it.error() == RegistryError.SCHEMA_NOT_FOUND
-                                    ? onHost(host::confirm).compose(current -> decide.get())
-                                    : Future.failedFuture(failure))
                     .map(RegistryDecision::response);
         }
         return onHost(host::refresh)

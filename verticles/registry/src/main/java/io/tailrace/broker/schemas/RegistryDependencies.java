@@ -7,6 +7,7 @@ import io.tailrace.broker.group.CoordinatorTopics;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -16,7 +17,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 
 /**
  * What the registry needs of its node.
@@ -24,7 +24,6 @@ import java.util.function.BooleanSupplier;
  * @param bus reaches the shards of this node
  * @param logs reaches a leader on any node, and ignores leader epochs
  * @param topics creates {@code _schemas}
- * @param isUpToDate returns true while this node is in contact with the controller, and has not just been cut off
  */
 public record RegistryDependencies(
         Vertx vertx,
@@ -33,7 +32,7 @@ public record RegistryDependencies(
         Bus bus,
         LogShards logs,
         CoordinatorTopics topics,
-        BooleanSupplier isUpToDate) {
+        Lease lease) {
 
     Optional<TopicImage> topic() {
         return metadata.image().topic(RegistryRecord.TOPIC);

@@ -25,7 +25,7 @@ final class RegistryHost {
     private static final long READ_BACK_MS = 5_000;
 
     /** The reader and the writer of {@code _schemas}. They are replaced if the topic is deleted and created again. */
-    private record Following(SchemaTail tail, CatchUps catchUps, CatchUps confirmed, SchemaWriter writer) {}
+    private record Following(SchemaTail tail, CatchUps catchUps, SchemaWriter writer) {}
 
     private final RegistryDependencies deps;
     private final RegistryWorkers workers;
@@ -49,20 +49,19 @@ final class RegistryHost {
         current();
     }
 
-    /** Completes when this node has applied all records that were committed before this call. */
-    Future<Void> catchUp() {
-        return current().map(it -> it.catchUps().catchUp()).orElseGet(Future::succeededFuture);
-    }
-
     /**
-     * Like {@link #catchUp}, but fails if this node or the leader lacks contact with the controller. Either may then
-     * have missed the election of another leader.
+     * Completes when this node has applied all records that were committed before this call. Fails while that is
+     * unknown: if the leader is unreachable or lacks its lease, or if this node may have missed the topic's creation.
      */
-    Future<Void> confirm() {
-        return deps.isUpToDate().getAsBoolean()
-                ? current().map(it -> it.confirmed().catchUp()).orElseGet(Future::succeededFuture)
-                : Future.failedFuture(RegistryError.NO_LEADER.because(
-                        "This node has lost contact with the controller, and may lack new schemas; retry in a moment"));
+    Future<Void> catchUp() {
+        return current()
+                .map(it -> it.catchUps().catchUp())
+                .orElseGet(
+                        () -> deps.lease().isHeld()
+                                ? Future.succeededFuture()
+                                : Future.failedFuture(
+                                        RegistryError.NO_LEADER.because(
+                                                "This node has lost contact with the controller, and may lack new schemas; retry in a moment")));
     }
 
     /** Like {@link #catchUp}, but succeeds with the loaded state while the leader is unreachable. */
@@ -134,11 +133,7 @@ final class RegistryHost {
         // written more.
         SchemaTail tail = new SchemaTail(deps, partition, 2 * RegistryWorkers.CAPACITY_BYTES);
         tail.follow();
-        return new Following(
-                tail,
-                new CatchUps(deps, tail),
-                new CatchUps(deps, tail, leader::confirmedEnd),
-                new SchemaWriter(deps, tail, workers));
+        return new Following(tail, new CatchUps(deps, tail), new SchemaWriter(deps, tail, workers));
     }
 
     Future<Void> stop() {

@@ -130,7 +130,7 @@ final class SchemaWriter {
     }
 
     private Future<WriteOutcome> commit(Change change, int leaderEpoch, RegistryDecision decision, long endOffset) {
-        if (decision.records().isEmpty() && !deps.isUpToDate().getAsBoolean()) {
+        if (decision.records().isEmpty() && !deps.lease().isHeld()) {
             // Without an append, nothing would show that this leader has been replaced.
             return Future.succeededFuture(WriteOutcome.failed(
                     RegistryError.NO_LEADER, "Node " + deps.nodeId() + " has lost contact with the controller", true));

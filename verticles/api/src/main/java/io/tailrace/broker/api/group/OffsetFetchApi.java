@@ -10,6 +10,7 @@ import io.tailrace.cluster.group.OffsetRequest;
 import io.tailrace.cluster.group.OffsetRequest.Fetched;
 import io.tailrace.cluster.group.OffsetRequest.FetchedOffset;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Future;
@@ -17,7 +18,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
@@ -44,12 +44,8 @@ import org.apache.kafka.common.resource.ResourceType;
  * returns COORDINATOR_LOAD_IN_PROGRESS, because a consumer without offsets would start over. One that is cut off from
  * the controller may have been replaced, and returns NOT_COORDINATOR. Offsets of an earlier topic with the same name
  * are not returned.
- *
- * @param inTouch true if this node has reached the controller recently; otherwise another node may have taken over its
- *     groups and have newer offsets
  */
-public record OffsetFetchApi(
-        GroupCoordinators groups, MetadataView metadata, Authorizer authorizer, BooleanSupplier inTouch)
+public record OffsetFetchApi(GroupCoordinators groups, MetadataView metadata, Authorizer authorizer, Lease lease)
         implements KafkaApi<OffsetFetchRequestData> {
 
     private static final int FIRST_WITH_TOPIC_IDS = 10;
@@ -104,7 +100,7 @@ public record OffsetFetchApi(
         if (!authorizer.allows(context, AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId())) {
             return Future.succeededFuture(refused(context, group, Errors.GROUP_AUTHORIZATION_FAILED));
         }
-        if (!inTouch.getAsBoolean()) {
+        if (!lease.isHeld()) {
             return Future.succeededFuture(refused(context, group, Errors.NOT_COORDINATOR));
         }
         ClusterImage image = metadata.image();
