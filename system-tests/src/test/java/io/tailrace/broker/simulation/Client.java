@@ -11,6 +11,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import org.apache.kafka.common.TopicPartition;
@@ -206,24 +207,39 @@ final class Client {
                 });
     }
 
-    /** @param transactionalId null outside a transaction */
-    Future<PartitionProduceResponse> produce(
-            TopicPartition partition, MemoryRecords batch, int acks, String transactionalId, int version) {
-        ProduceRequestData request = new ProduceRequestData()
-                .setAcks((short) acks)
-                .setTimeoutMs(8_000)
-                .setTransactionalId(transactionalId);
+    /** Returns the check of the end that a read reports. Call this before the read begins. */
+    LongConsumer endCheck(TopicPartition partition, String read) {
+        return cluster.oracle.endCheck(partition, read);
+    }
+
+    /** Sends a batch to a node, whether it leads or not. */
+    Future<Errors> produceAt(int nodeId, TopicPartition partition, MemoryRecords batch, int acks) {
+        return orNetworkError(this.<ProduceResponseData>send(nodeId, produceRequest(partition, batch, acks), 11)
+                .map(response -> Errors.forCode(only(response).errorCode())));
+    }
+
+    private static ProduceRequestData produceRequest(TopicPartition partition, MemoryRecords batch, int acks) {
+        ProduceRequestData request =
+                new ProduceRequestData().setAcks((short) acks).setTimeoutMs(8_000);
         request.topicData()
                 .add(new TopicProduceData()
                         .setName(partition.topic())
                         .setPartitionData(List.of(new PartitionProduceData()
                                 .setIndex(partition.partition())
                                 .setRecords(batch))));
-        Function<ProduceResponseData, PartitionProduceResponse> only = response ->
-                response.responses().iterator().next().partitionResponses().getFirst();
-        return this.<ProduceResponseData>sendToLeader(
-                        partition, request, version, it -> only.apply(it).errorCode())
-                .map(only)
+        return request;
+    }
+
+    private static PartitionProduceResponse only(ProduceResponseData response) {
+        return response.responses().iterator().next().partitionResponses().getFirst();
+    }
+
+    /** @param transactionalId null outside a transaction */
+    Future<PartitionProduceResponse> produce(
+            TopicPartition partition, MemoryRecords batch, int acks, String transactionalId, int version) {
+        ProduceRequestData request = produceRequest(partition, batch, acks).setTransactionalId(transactionalId);
+        return this.<ProduceResponseData>sendToLeader(partition, request, version, it -> only(it).errorCode())
+                .map(Client::only)
                 .andThen(result -> {
                     if (result.failed() || result.result().errorCode() != 0) {
                         cluster.count(FAILED_PRODUCE);

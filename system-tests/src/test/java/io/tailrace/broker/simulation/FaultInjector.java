@@ -71,6 +71,9 @@ final class FaultInjector {
                 scaling.isComplete()
                         && (cluster.hasUnusedId() || cluster.hosts().size() > Plan.MIN_NODES);
             case REASSIGNMENT -> scaling.isComplete();
+            // Blocked tasks continue in the reverse order, so one hang would prolong another.
+            case HANGING_DISK ->
+                cluster.hosts().stream().noneMatch(it -> it.disk().isHanging());
             case CLOCK_STEP -> !host.hasSteppedClock();
             default -> true;
         };
@@ -106,6 +109,7 @@ final class FaultInjector {
                 host.disk().slowDown(200_000, TimeUnit.MILLISECONDS.toNanos(20 + random.nextInt(1_000)), durationMs);
                 yield scheduler.sleep(durationMs);
             }
+            case HANGING_DISK -> after(durationMs, host.disk().hang(random.nextBoolean()));
             case FULL_DISK -> {
                 host.expectFailure();
                 host.disk().content().capacityBytes(host.disk().content().usedBytes() + random.nextInt(20_000));

@@ -7,7 +7,7 @@ enum Feature {
     /** The topics want their leaders in one rack. */
     LEADER_RACKS,
     TRANSACTIONS,
-    /** A compacted topic, and small segments in the coordinators' topics. */
+    /** A compacted topic, and small segments in the internal topics. Tombstones and markers expire in both. */
     COMPACTION,
     TIERING,
     /** {@code remote.storage.secret}. */

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
@@ -61,6 +62,7 @@ final class Oracle {
         final Map<Integer, Long> removedFrom = new HashMap<>();
 
         long committedEnd;
+        long acknowledgedEnd;
 
         /** Returns true if the log has the committed records below the offset, or has deleted them. */
         boolean matches(PartitionLog log, long endOffset) {
@@ -212,6 +214,26 @@ final class Oracle {
         require(
                 endOffset <= partition(name).committedEnd,
                 () -> "UNCOMMITTED_ACKNOWLEDGEMENT: " + name + " is acknowledged up to " + endOffset);
+        partition(name).acknowledgedEnd = Math.max(acknowledgedEnd(name), endOffset);
+    }
+
+    long committedEnd(TopicPartition name) {
+        return partition(name).committedEnd;
+    }
+
+    /** Returns the offset after the last record that was acknowledged with {@code acks=all}. */
+    long acknowledgedEnd(TopicPartition name) {
+        return partitions.containsKey(name) ? partition(name).acknowledgedEnd : 0;
+    }
+
+    /** Returns a check that an end is not below any record that is acknowledged now. */
+    LongConsumer endCheck(TopicPartition name, String read) {
+        long acknowledged = acknowledgedEnd(name);
+        long beganMs = cluster.scheduler.nowMs();
+        return end -> require(
+                end >= acknowledged || !Scenario.CHECKS_VIEWS,
+                () -> "STALE_END: " + read + " reports that " + name + " ends at " + end + ", but " + acknowledged
+                        + " was acknowledged when it began at " + beganMs + " ms: " + image(name));
     }
 
     void onTruncation(PartitionLog log) {
@@ -265,7 +287,7 @@ final class Oracle {
     }
 
     private PartitionImage image(TopicPartition name) {
-        return cluster.image().partition(name.topic(), name.partition()).orElseThrow();
+        return cluster.imageOf(name);
     }
 
     private static List<Integer> eligible(PartitionImage image) {

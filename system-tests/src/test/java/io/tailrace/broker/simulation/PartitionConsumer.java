@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.CorruptRecordException;
@@ -75,8 +76,8 @@ final class PartitionConsumer {
         return position >= highWatermark && position >= offset;
     }
 
-    Future<?> poll() {
-        FetchRequestData request = new FetchRequestData()
+    static FetchRequestData request(TopicPartition partition, long position, int maxWaitMs) {
+        return new FetchRequestData()
                 .setIsolationLevel(READ_COMMITTED)
                 .setMaxWaitMs(maxWaitMs)
                 .setMinBytes(1)
@@ -87,12 +88,18 @@ final class PartitionConsumer {
                                 .setPartition(partition.partition())
                                 .setFetchOffset(position)
                                 .setPartitionMaxBytes(MAX_BYTES)))));
+    }
+
+    Future<?> poll() {
+        FetchRequestData request = request(partition, position, maxWaitMs);
+        LongConsumer endCheck = client.endCheck(partition, "a consumer's Fetch");
         return client.<FetchResponseData>sendToLeader(
                         partition, request, 10, response -> only(response).errorCode())
+                .onSuccess(response -> EndReader.endOf(only(response)).ifPresent(endCheck))
                 .map(response -> onFetched(only(response)));
     }
 
-    private static PartitionData only(FetchResponseData response) {
+    static PartitionData only(FetchResponseData response) {
         return response.responses().getFirst().partitions().getFirst();
     }
 

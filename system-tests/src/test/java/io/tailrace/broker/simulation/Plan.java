@@ -70,6 +70,7 @@ record Plan(
     static final int MAX_NODES = 6;
     static final int SMALL_SEGMENT_BYTES = 4_096;
     static final long RETENTION_MS = 20_000;
+    static final long DELETE_RETENTION_MS = Scenario.CHECKS_VIEWS ? 3_000 : 86_400_000;
     static final long CLOCK_STEP_MS = 3_600_000;
     static final long DISK_BYTES_PER_SECOND = 4 << 20;
     static final long NETWORK_BYTES_PER_SECOND = 4 << 20;
@@ -146,6 +147,9 @@ record Plan(
                 2,
                 Sizes.PLAIN,
                 Pace.of(random));
+        if (Scenario.OUTAGES.contains(scenario.kind())) {
+            return drawn(scenario, plain.pace.forManyClients(), random).forOutage();
+        }
         return switch (scenario.kind()) {
             case FAULTS -> drawn(scenario, plain.pace.forManyClients(), random);
             case AIMED_FAULTS -> plain.exposing(scenario.mistake(), random);
@@ -169,6 +173,13 @@ record Plan(
                 .toList();
         int nodes = MIN_NODES + Math.max(0, random.nextInt(4) - 1);
         return new Plan(scenario, features, faults, nodes, racks(random), syncs, minInSync, Sizes.of(random), pace);
+    }
+
+    /** An outage is the only fault of its run, and always meets transactions. */
+    private Plan forOutage() {
+        Syncs needed = scenario.kind() == Scenario.Kind.LOST_NODE_AFTER_POWER_CUT ? Syncs.ALWAYS : syncs;
+        return new Plan(scenario, features, List.of(), nodes, racks, needed, minInSync, sizes, pace)
+                .with(Feature.TRANSACTIONS);
     }
 
     private static List<Integer> racks(SplittableRandom random) {
@@ -300,6 +311,7 @@ record Plan(
             case TABLE -> {
                 settings.put(TopicSettings.INTERNAL_SEGMENT_BYTES, Integer.toString(SMALL_SEGMENT_BYTES));
                 settings.put("cleanup.policy", "compact");
+                settings.put("delete.retention.ms", Long.toString(DELETE_RETENTION_MS));
                 settings.put("min.cleanable.dirty.ratio", "0.1");
             }
             default -> {

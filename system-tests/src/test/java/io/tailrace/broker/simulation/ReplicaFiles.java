@@ -12,6 +12,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
 
 /** Reads the segments on the hosts' disks. */
 final class ReplicaFiles {
@@ -30,7 +31,8 @@ final class ReplicaFiles {
                 image.partition(topic, partition.partition())
                         .orElseThrow()
                         .replicas()
-                        .forEach(id -> replicas.put(id, batches(cluster.host(id).orElseThrow(), partition)));
+                        .forEach(id ->
+                                replicas.put(id, summaries(cluster.host(id).orElseThrow(), partition)));
                 compare(partition, replicas);
             }
         }
@@ -55,13 +57,19 @@ final class ReplicaFiles {
         });
     }
 
-    private static NavigableMap<Long, String> batches(Host host, TopicPartition partition) {
-        NavigableMap<Long, String> batches = new TreeMap<>();
+    private static NavigableMap<Long, String> summaries(Host host, TopicPartition partition) {
+        NavigableMap<Long, String> summaries = new TreeMap<>();
+        batches(host, partition)
+                .forEach((offset, it) ->
+                        summaries.put(offset, "epoch " + it.partitionLeaderEpoch() + ", CRC " + it.checksum()));
+        return summaries;
+    }
+
+    /** Returns the batches by their base offsets. */
+    static NavigableMap<Long, RecordBatch> batches(Host host, TopicPartition partition) {
+        NavigableMap<Long, RecordBatch> batches = new TreeMap<>();
         for (Path segment : segments(host, partition)) {
-            read(host, segment)
-                    .batches()
-                    .forEach(it -> batches.put(
-                            it.baseOffset(), "epoch " + it.partitionLeaderEpoch() + ", CRC " + it.checksum()));
+            read(host, segment).batches().forEach(it -> batches.put(it.baseOffset(), it));
         }
         return batches;
     }

@@ -1,12 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.simulation;
 
+import java.util.List;
+
 /**
  * Selects one simulation. On one build, the same scenario always has the same trace.
  *
  * @param durationMs how long the load and the faults last, in simulated time
  */
 public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
+
+    /** Until the broker survives them, only {@code -Dtailrace.outages=true} adds outages to the seeds. */
+    public static final boolean HAS_OUTAGES = Boolean.getBoolean("tailrace.outages");
+
+    /** Until the broker passes them, only {@code -Dtailrace.views=true} adds the checks of ends and views. */
+    public static final boolean CHECKS_VIEWS = Boolean.getBoolean("tailrace.views");
+
+    /** The kinds that {@link Outage} runs. Their duration is the time in which the cluster must settle. */
+    public static final List<Kind> OUTAGES = List.of(
+            Kind.LOST_NODE,
+            Kind.LOST_NODE_AFTER_POWER_CUT,
+            Kind.HUNG_DISK,
+            Kind.VERY_SLOW_DISK,
+            Kind.CUT_OFF_NODE,
+            Kind.PARTIAL_PARTITION,
+            Kind.ONE_WAY_PARTITION);
 
     /** What happens to the cluster. */
     public enum Kind {
@@ -35,14 +53,36 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
         /** Wall clocks step. There is no other fault. */
         CLOCK_STEPS,
         /** The leader of the schemas is replaced, and neither it nor a node that reads from it learns of that. */
-        REPLACED_SCHEMA_LEADER
+        REPLACED_SCHEMA_LEADER,
+        /** A machine loses power, and stays away. */
+        LOST_NODE,
+        /** All machines lose power, and one stays away. */
+        LOST_NODE_AFTER_POWER_CUT,
+        /** A disk stops responding, without an error. */
+        HUNG_DISK,
+        /** Each sync of one disk takes hundreds of milliseconds. */
+        VERY_SLOW_DISK,
+        /** A node loses all other nodes, and keeps its clients. */
+        CUT_OFF_NODE,
+        /** Two nodes lose each other. The other nodes and the clients reach both. */
+        PARTIAL_PARTITION,
+        /** A node cannot send to the other nodes, or cannot receive from them. */
+        ONE_WAY_PARTITION
     }
 
-    /** Returns the scenario of a seed. Each tenth seed is an overload. */
+    /** Returns the scenario of a seed. Each tenth seed is an overload, and each third of the others an outage. */
     public static Scenario of(long seed) {
-        return seed % 10 == 0
-                ? new Scenario(Kind.OVERLOAD, seed, 20_000, Mistake.NONE)
+        if (seed % 10 == 0) {
+            return new Scenario(Kind.OVERLOAD, seed, 20_000, Mistake.NONE);
+        }
+        return seed % 3 == 0 && HAS_OUTAGES
+                ? outage(OUTAGES.get(Math.floorMod(seed / 3, OUTAGES.size())), seed)
                 : new Scenario(Kind.FAULTS, seed, 30_000, Mistake.NONE);
+    }
+
+    /** Returns an outage. It hits the controller if the seed is even, and otherwise another node. */
+    public static Scenario outage(Kind kind, long seed) {
+        return new Scenario(kind, seed, kind == Kind.VERY_SLOW_DISK ? 30_000 : 15_000, Mistake.NONE);
     }
 
     /** Returns a scenario with a planted mistake, and with the faults that expose it. */

@@ -92,6 +92,10 @@ final class SimCluster {
         }
     }
 
+    PartitionImage imageOf(TopicPartition partition) {
+        return image().partition(partition.topic(), partition.partition()).orElseThrow();
+    }
+
     List<TopicPartition> partitions() {
         return image().topics().values().stream()
                 .flatMap(topic -> IntStream.range(0, topic.partitions().size())

@@ -21,6 +21,8 @@ enum SimFault {
     PARTITION,
     SLOW_LINK,
     SLOW_DISK,
+    /** Syncs block without an error, or all writes do. */
+    HANGING_DISK,
     FULL_DISK,
     /** One bit of a closed segment changes, once in a run. */
     CORRUPTION,
@@ -58,6 +60,7 @@ enum SimFault {
         return switch (this) {
             case FLAKY_STORE, SLOW_STORE, STORE_OUTAGE, EMPTIED_STORE, DAMAGED_OBJECT ->
                 features.contains(Feature.TIERING) || features.contains(Feature.BACKUP);
+            case HANGING_DISK -> Scenario.HAS_OUTAGES;
             default -> true;
         };
     }

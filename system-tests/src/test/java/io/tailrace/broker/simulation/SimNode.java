@@ -12,6 +12,7 @@ import io.tailrace.broker.replication.LinkReplicaTransport;
 import io.tailrace.broker.replication.ReplicaTransport;
 import io.tailrace.broker.simulation.platform.SimProcess;
 import io.tailrace.broker.simulation.platform.SimVertx;
+import io.tailrace.broker.simulation.platform.TimedDisk;
 import io.tailrace.broker.store.ObjectStore;
 import io.tailrace.broker.tiered.TieringSettings;
 import io.tailrace.cluster.metadata.MetadataLog;
@@ -62,7 +63,7 @@ final class SimNode implements ClusterLinks {
     private boolean isServing;
     private boolean isStopping;
 
-    SimNode(SimCluster cluster, SimProcess process, BrokerConfig config, Disk disk) {
+    SimNode(SimCluster cluster, SimProcess process, BrokerConfig config, TimedDisk disk) {
         this.cluster = cluster;
         this.process = process;
         this.config = config;
@@ -71,7 +72,7 @@ final class SimNode implements ClusterLinks {
         this.vertx = SimVertx.create(process);
         this.main = vertx.createEventLoopContext();
         this.streams = new SimStreams(cluster, process, vertx, config.node().shards());
-        this.metadataLog = cluster.quorum.newReplica(process);
+        this.metadataLog = cluster.quorum.newReplica(process, disk);
         process.addExitListener(() -> cluster.scheduler.afterNanos(0, exited::complete));
     }
 

@@ -5,11 +5,14 @@ import io.tailrace.broker.simulation.platform.Network;
 import io.tailrace.broker.simulation.platform.Scheduler;
 import io.tailrace.broker.simulation.platform.SimProcess;
 import io.tailrace.broker.simulation.platform.SimThread;
+import io.tailrace.broker.simulation.platform.TimedDisk;
 import io.tailrace.cluster.metadata.LogPosition;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.cluster.metadata.QuorumView;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.Listener;
@@ -26,6 +30,9 @@ import org.apache.kafka.common.message.DescribeQuorumResponseData.Listener;
 /**
  * Stands in for Ratis. It keeps one committed log, and gives it Raft's guarantees as the nodes see them: only a leader
  * with a majority commits, nodes apply entries late, and a deposed leader notices late.
+ *
+ * <p>The log is on the node's disk. As in Ratis, a leader whose disk hangs commits nothing but keeps leading. Any other
+ * such node applies nothing, casts no vote, and stops responding at the next entry.
  */
 final class SimQuorum {
 
@@ -37,6 +44,9 @@ final class SimQuorum {
     private static final long ELECTION_TIMEOUT_MS = 2_500;
 
     private record Entry(LogPosition position, byte[] bytes) {}
+
+    /** A change that its leader has accepted, and that waits for the disks. */
+    private record Proposal(long term, Runnable commit, Runnable reject) {}
 
     private static final class Member {
         Replica replica;
@@ -66,11 +76,11 @@ final class SimQuorum {
     }
 
     /** Adds the node as a member if it is none. */
-    Replica newReplica(SimProcess process) {
+    Replica newReplica(SimProcess process, TimedDisk disk) {
         boolean lacksVoters = voters().count() < VOTERS;
         Member member = members.computeIfAbsent(process.host(), id -> new Member());
         member.votes |= lacksVoters;
-        member.replica = new Replica(process, member);
+        member.replica = new Replica(process, disk, member);
         return member.replica;
     }
 
@@ -94,8 +104,33 @@ final class SimQuorum {
                 && network.reaches(other.id, one.id);
     }
 
+    private boolean responds(Member member, Replica to) {
+        return areLinked(to, member.replica) && !(member.replica.disk.isHanging() && member.stored < log.size());
+    }
+
     private boolean hasMajority(Replica replica) {
-        return 2 * voters().filter(member -> areLinked(replica, member.replica)).count() > voters().count();
+        return isMajority(member -> responds(member, replica));
+    }
+
+    /** Returns true if the node and a majority can store an entry or a vote. */
+    private boolean canStore(Replica replica) {
+        return !replica.disk.isHanging()
+                && isMajority(member -> areLinked(replica, member.replica) && !member.replica.disk.isHanging());
+    }
+
+    private boolean isMajority(Predicate<Member> counts) {
+        return 2 * voters().filter(counts).count() > voters().count();
+    }
+
+    /** Returns the time in which the node and the fastest majority sync an entry. */
+    private long syncNanos(Replica replica) {
+        long ofMajority = voters().filter(member -> responds(member, replica))
+                .mapToLong(member -> member.replica.disk.latencyNanos())
+                .sorted()
+                .skip(voters().count() / 2)
+                .findFirst()
+                .orElse(0);
+        return Math.max(replica.disk.latencyNanos(), ofMajority);
     }
 
     private void tick() {
@@ -105,12 +140,15 @@ final class SimQuorum {
         } else if (scheduler.nowMs() >= nextElectionMs) {
             elect(null);
         }
-        members.values().forEach(member -> member.replica.checkLeader());
+        for (Member member : List.copyOf(members.values())) {
+            member.replica.checkLeader();
+            member.replica.decide();
+        }
     }
 
     private boolean elect(Replica excluded) {
         List<Replica> candidates = voters().map(member -> member.replica)
-                .filter(replica -> !replica.equals(excluded) && hasMajority(replica))
+                .filter(replica -> !replica.equals(excluded) && canStore(replica))
                 .toList();
         leader = candidates.isEmpty() ? null : candidates.get(random.nextInt(candidates.size()));
         if (leader != null) {
@@ -124,7 +162,7 @@ final class SimQuorum {
 
     private void replicate() {
         members.forEach((id, member) -> {
-            if (areLinked(leader, member.replica)) {
+            if (responds(member, leader)) {
                 member.heardMs = scheduler.nowMs();
                 member.isReported = false;
                 member.replica.catchUp();
@@ -153,7 +191,9 @@ final class SimQuorum {
     final class Replica implements MetadataLog {
 
         private final SimProcess process;
+        private final TimedDisk disk;
         private final Member member;
+        private final Deque<Proposal> proposals = new ArrayDeque<>();
         private final int id;
         private final SimThread thread;
         private Listener listener;
@@ -165,8 +205,9 @@ final class SimQuorum {
         private long lastDeliveryNanos;
         private long lastChangeNanos;
 
-        private Replica(SimProcess process, Member member) {
+        private Replica(SimProcess process, TimedDisk disk, Member member) {
             this.process = process;
+            this.disk = disk;
             this.member = member;
             this.id = process.host();
             this.thread = new SimThread(process);
@@ -192,6 +233,13 @@ final class SimQuorum {
         }
 
         private void catchUp() {
+            if (disk.isHanging() && !equals(leader)) {
+                announce(knownTerm, knownTerm == term ? knownLeader : -1); // it cannot store a new term
+                return;
+            }
+            if (member.stored < log.size() && !equals(leader)) {
+                lastDeliveryNanos = Math.max(lastDeliveryNanos, scheduler.nowNanos() + disk.latencyNanos());
+            }
             if (log.size() - delivered > 10 && !equals(leader) && random.nextBoolean()) {
                 installSnapshot(leader.listener.snapshot());
             }
@@ -240,25 +288,43 @@ final class SimQuorum {
             scheduler.afterNanos(lastDeliveryNanos - scheduler.nowNanos(), () -> thread.execute(callback));
         }
 
-        /** Makes a change after a round trip, if this node still leads the same term with a majority. */
+        /** Makes a change after a round trip and a sync, if this node still leads the same term with a majority. */
         private <T> CompletionStage<T> asLeader(Supplier<T> change) {
             return asLeader(knownTerm, change);
         }
 
         private <T> CompletionStage<T> asLeader(long requestTerm, Supplier<T> change) {
             CompletableFuture<T> result = new CompletableFuture<>();
-            lastChangeNanos = Math.max(lastChangeNanos, scheduler.nowNanos() + 2 * network.latencyNanos());
+            Runnable commit = () -> {
+                T value = change.get();
+                deliver(() -> result.complete(value));
+            };
+            lastChangeNanos =
+                    Math.max(lastChangeNanos, scheduler.nowNanos() + 2 * network.latencyNanos() + syncNanos(this));
             scheduler.afterNanos(lastChangeNanos - scheduler.nowNanos(), () -> {
-                boolean leads = equals(leader) && term == requestTerm;
-                if (leads && hasMajority(this)) {
-                    T value = change.get();
-                    deliver(() -> result.complete(value));
-                } else {
-                    leader = leads ? null : leader; // no later entry of this term may commit
-                    deliver(() -> result.completeExceptionally(new IOException("node " + id + " does not lead")));
-                }
+                proposals.add(new Proposal(requestTerm, commit, () -> reject(result)));
+                decide();
             });
             return result;
+        }
+
+        /** Commits or rejects the proposals in order, until one has to wait for a disk. */
+        private void decide() {
+            while (!proposals.isEmpty()) {
+                boolean leads = equals(leader) && term == proposals.peek().term;
+                if (!leads || !hasMajority(this)) {
+                    leader = leads ? null : leader; // no later entry of this term may commit
+                    proposals.remove().reject.run();
+                } else if (canStore(this)) {
+                    proposals.remove().commit.run();
+                } else {
+                    return;
+                }
+            }
+        }
+
+        private void reject(CompletableFuture<?> result) {
+            deliver(() -> result.completeExceptionally(new IOException("node " + id + " does not lead")));
         }
 
         @Override
@@ -275,14 +341,22 @@ final class SimQuorum {
             });
         }
 
+        /** Needs no disk of this node, and overtakes the entries that wait for it. */
         @Override
         public CompletionStage<Void> resign() {
-            return asLeader(() -> {
-                if (!elect(this)) {
+            CompletableFuture<Void> result = new CompletableFuture<>();
+            scheduler.afterNanos(2 * network.latencyNanos(), () -> {
+                if (!equals(leader) || !isRunning()) {
+                    reject(result);
+                    return;
+                }
+                if (!hasMajority(this) || !elect(this)) {
+                    leader = null;
                     announce(knownTerm, -1);
                 }
-                return null;
+                deliver(() -> result.complete(null));
             });
+            return result;
         }
 
         @Override

@@ -93,6 +93,10 @@ public final class Simulation {
             case CLOCK_STEPS -> stepClocks(scenario.durationMs());
             case HANGING_STORE -> hangStore(scenario.durationMs());
             case REPLACED_SCHEMA_LEADER -> replaceSchemaLeader(scenario.durationMs());
+            default -> {
+                await("replicas do not catch up", cluster::defects);
+                await("the outage does not end", new Outage(cluster, workload)::run, cluster::defects);
+            }
         }
         checkRepairs();
         checkProgress();
@@ -120,14 +124,15 @@ public final class Simulation {
         if (plan.has(Feature.COMPACTION)) {
             cluster.image().topics().keySet().stream()
                     .filter(topic -> topic.startsWith("_"))
-                    .forEach(this::useSmallSegments);
+                    .forEach(this::compactOften);
         }
         scheduler.everyMs(CHECK_INTERVAL_MS, cluster.oracle::checkAllEligibleReplicas);
     }
 
-    private void useSmallSegments(String topic) {
+    private void compactOften(String topic) {
         configure(() -> operator.configureTopic(
                 topic, TopicSettings.INTERNAL_SEGMENT_BYTES, Integer.toString(2 * Plan.SMALL_SEGMENT_BYTES)));
+        configure(() -> operator.configureTopic(topic, "delete.retention.ms", Long.toString(Plan.DELETE_RETENTION_MS)));
     }
 
     private void configure(Supplier<Future<Errors>> change) {
@@ -387,6 +392,9 @@ public final class Simulation {
                 List::of);
         if (scheduler.violations().isEmpty()) {
             new ReplicaFiles(cluster).compare(image);
+            if (Scenario.CHECKS_VIEWS) {
+                new CompactedViews(cluster).compare(image);
+            }
         }
     }
 

@@ -42,7 +42,7 @@ class SimulationTest {
     static Stream<Scenario> scenarios() {
         String only = System.getProperty("tailrace.scenario");
         if (only != null) {
-            return Stream.of(Scenario.parse(only));
+            return Stream.of(only.split(",")).map(Scenario::parse);
         }
         Mistake mistake = Mistake.valueOf(System.getProperty("tailrace.mistake", "NONE"));
         Long first = Long.getLong("tailrace.seed");

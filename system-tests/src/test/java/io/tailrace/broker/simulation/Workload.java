@@ -29,7 +29,6 @@ final class Workload {
     private final List<CheckingClient> activities = new ArrayList<>();
     private final Map<TopicPartition, NavigableMap<Long, Long>> consumed = new HashMap<>();
     private final List<Operation> history = new ArrayList<>();
-    private final Map<TopicPartition, Long> acknowledgedEnds = new HashMap<>();
     private final Map<String, Long> lastSuccessMs = new TreeMap<>();
     private final Map<String, Long> lastStepMs = new TreeMap<>();
     private final List<Future<?>> clients = new ArrayList<>();
@@ -68,6 +67,7 @@ final class Workload {
             PartitionConsumer consumer = new PartitionConsumer(this, client, partition, Operation.Mode.ASSIGN, 0, 0);
             clients.add(client.repeat(this::isRunning, consumer::poll));
         }
+        cluster.hosts().forEach(host -> clients.add(new EndReader(this, cluster, host).run()));
         Client bulk = new Client(cluster);
         clients.add(
                 bulk.repeat(this::isRunning, () -> writeBulk(bulk, bulk.pick(Plan.partitions(Plan.BULK)), 2_000, -1)));
@@ -191,12 +191,11 @@ final class Workload {
 
     void onAcknowledged(TopicPartition partition, long endOffset) {
         cluster.oracle.onAcknowledged(partition, endOffset);
-        acknowledgedEnds.merge(partition, endOffset, Math::max);
     }
 
     /** Returns the offset after the last acknowledged record. */
     long acknowledgedEnd(TopicPartition partition) {
-        return acknowledgedEnds.getOrDefault(partition, 0L);
+        return cluster.oracle.acknowledgedEnd(partition);
     }
 
     /** Registers an activity that must succeed again after the faults. */

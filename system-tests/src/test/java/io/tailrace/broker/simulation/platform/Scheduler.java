@@ -3,6 +3,7 @@ package io.tailrace.broker.simulation.platform;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.internal.ContextInternal;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
@@ -13,6 +14,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
@@ -49,6 +51,7 @@ public final class Scheduler implements AutoCloseable {
     private final Deque<String> log = new ArrayDeque<>();
     private final List<String> violations = new CopyOnWriteArrayList<>();
     private long nowNanos;
+    private long lastEventNanos;
     private long sequence;
     private long trace;
     private SimThread current;
@@ -135,16 +138,46 @@ public final class Scheduler implements AutoCloseable {
         });
     }
 
-    /** Runs events for the given time, or until the first violation. */
+    /** Runs events for at least the given time, or until the first violation. */
     public void runFor(long durationMs) {
         long endNanos = nowNanos + TimeUnit.MILLISECONDS.toNanos(durationMs);
         while (violations.isEmpty() && !events.isEmpty() && events.peek().atNanos <= endNanos) {
-            Event next = events.remove();
-            nowNanos = next.atNanos;
-            trace = 31 * trace + nowNanos;
-            next.action.run();
+            runNextEvent();
         }
-        nowNanos = endNanos;
+        nowNanos = Math.max(endNanos, lastEventNanos);
+    }
+
+    private void runNextEvent() {
+        Event next = events.remove();
+        nowNanos = next.atNanos;
+        lastEventNanos = nowNanos;
+        trace = 31 * trace + nowNanos;
+        next.action.run();
+    }
+
+    /**
+     * Blocks the running task while the condition holds, so that other threads see its work half done. The other events
+     * run on top of its stack. Thus only an event can end the condition, and {@link #runFor} does not return before that.
+     */
+    void blockWhile(BooleanSupplier condition) {
+        SimThread blocked = current;
+        long blockedNanos = nowNanos;
+        ContextInternal context = ContextInternal.current();
+        if (context != null) {
+            context.endDispatch(null);
+        }
+        current = null;
+        while (violations.isEmpty() && condition.getAsBoolean()) {
+            runNextEvent();
+        }
+        current = blocked;
+        nowNanos = Math.max(blockedNanos, lastEventNanos);
+        if (context != null) {
+            context.beginDispatch();
+        }
+        if (!violations.isEmpty() || !blocked.process().isAlive()) {
+            blocked.hang();
+        }
     }
 
     /** Returns a hash of the times of all events so far. */

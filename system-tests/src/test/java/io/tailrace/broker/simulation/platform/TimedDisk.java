@@ -28,6 +28,8 @@ public final class TimedDisk implements Disk {
     private long slowUntilNanos;
     private long busyUntilNanos;
     private long syncsUntilStall = Long.MAX_VALUE;
+    private boolean isHanging;
+    private boolean blocksWrites;
 
     public TimedDisk(Scheduler scheduler, long bytesPerSecond, long latencyNanos) {
         this.scheduler = scheduler;
@@ -47,6 +49,26 @@ public final class TimedDisk implements Disk {
         slowBytesPerSecond = bytesPerSecond;
         slowLatencyNanos = latencyNanos;
         slowUntilNanos = scheduler.nowNanos() + TimeUnit.MILLISECONDS.toNanos(durationMs);
+    }
+
+    /**
+     * Blocks all syncs, as a volume that stops responding does. Returns the action that lets them continue.
+     *
+     * @param alsoWrites whether every other change blocks too, as in a frozen file system
+     */
+    public Runnable hang(boolean alsoWrites) {
+        isHanging = true;
+        blocksWrites = alsoWrites;
+        return () -> isHanging = false;
+    }
+
+    public boolean isHanging() {
+        return isHanging;
+    }
+
+    /** Returns the mean time of a small sync now, without the wait for earlier ones. */
+    public long latencyNanos() {
+        return scheduler.nowNanos() < slowUntilNanos ? slowLatencyNanos : latencyNanos;
     }
 
     /** Returns the content, whose use takes no time. */
@@ -73,6 +95,7 @@ public final class TimedDisk implements Disk {
         if (syncsUntilStall-- <= 0) {
             scheduler.current().hang();
         }
+        blockWhileHanging();
         requireRunning();
         busyUntilNanos = Math.max(busyUntilNanos, scheduler.nowNanos());
         boolean isSlow = busyUntilNanos < slowUntilNanos;
@@ -81,6 +104,19 @@ public final class TimedDisk implements Disk {
                 + scheduler.noise().nextLong(latency)
                 + bytes * 1_000_000_000 / (isSlow ? slowBytesPerSecond : bytesPerSecond);
         scheduler.spend(busyUntilNanos - scheduler.nowNanos());
+    }
+
+    private void blockWhileHanging() {
+        if (isHanging && !scheduler.current().isHung()) {
+            scheduler.blockWhile(this::isHanging);
+        }
+    }
+
+    private SimDisk awaitWritable() {
+        if (blocksWrites) {
+            blockWhileHanging();
+        }
+        return requireRunning();
     }
 
     /** Keeps the rest of a hung thread's task from changing the disk. */
@@ -93,17 +129,17 @@ public final class TimedDisk implements Disk {
 
     @Override
     public DiskFile open(Path file, OpenMode mode) {
-        return new TimedFile(requireRunning().open(file, mode));
+        return new TimedFile((mode == OpenMode.READ ? requireRunning() : awaitWritable()).open(file, mode));
     }
 
     @Override
     public void createDirectories(Path directory) {
-        requireRunning().createDirectories(directory);
+        awaitWritable().createDirectories(directory);
     }
 
     @Override
     public void rename(Path source, Path target) {
-        requireRunning().rename(source, target);
+        awaitWritable().rename(source, target);
     }
 
     @Override
@@ -119,7 +155,7 @@ public final class TimedDisk implements Disk {
 
     @Override
     public boolean delete(Path path) {
-        return requireRunning().delete(path);
+        return awaitWritable().delete(path);
     }
 
     @Override
@@ -164,7 +200,7 @@ public final class TimedDisk implements Disk {
 
         @Override
         public void write(ByteBuffer[] buffers, int count, long position) {
-            requireRunning();
+            awaitWritable();
             for (int i = 0; i < count; i++) {
                 dirtyBytes += buffers[i].remaining();
             }
@@ -185,7 +221,7 @@ public final class TimedDisk implements Disk {
 
         @Override
         public void truncate(long size) {
-            requireRunning();
+            awaitWritable();
             file.truncate(size);
         }
 
