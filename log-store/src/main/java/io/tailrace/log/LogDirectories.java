@@ -189,6 +189,14 @@ public final class LogDirectories {
         return unmatched;
     }
 
+    /** Returns true if all checkpoints are readable, and each log that they list has a directory. A crash leaves it so. */
+    public boolean hasAllLogs() {
+        Set<TopicPartition> missing = new LinkedHashSet<>();
+        listings.forEach(listing -> missing.addAll(listing.missing));
+        listings.forEach(listing -> listing.partitions.forEach(found -> missing.remove(found.partition())));
+        return missing.isEmpty() && listings.stream().allMatch(listing -> listing.isWhole && listing.fault == null);
+    }
+
     /** Returns true if the file system of any log directory takes names that differ only in case for the same. */
     public boolean ignoresCase() {
         return listings.stream()

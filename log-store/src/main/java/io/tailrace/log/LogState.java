@@ -52,6 +52,7 @@ final class LogState {
     /** The log start before somebody removed the first segments, or {@link #UNKNOWN} if none is missing. */
     private long startBeforeLoss = UNKNOWN;
 
+    private boolean wasCutByRecovery;
     private long logEndOffset;
     private long nextOffset;
     private long sizeBytes;
@@ -171,6 +172,10 @@ final class LogState {
             startBeforeLoss = UNKNOWN;
         }
         logStartOffset = offset;
+    }
+
+    boolean wasCutByRecovery() {
+        return wasCutByRecovery;
     }
 
     boolean hasLostStart() {
@@ -375,6 +380,7 @@ final class LogState {
         Online before = held();
         hold(new Loaded(found));
         if (before instanceof Unrecovered unrecovered) {
+            wasCutByRecovery |= found.wasCut();
             recover(unrecovered.recovery(), found);
         } else if (logEndOffset > syncs.syncedEndOffset() || found.wasCut()) {
             // Schedule a sync for the batches above the recovery point and for a removed torn tail, even if nothing

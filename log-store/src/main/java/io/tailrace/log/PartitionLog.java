@@ -343,6 +343,11 @@ public final class PartitionLog {
         return state.hasLostStart();
     }
 
+    /** Returns true if crash recovery has removed bytes after the last valid batch, which may have been synced records. */
+    public boolean wasCutByRecovery() {
+        return state.wasCutByRecovery();
+    }
+
     /** Returns true if the current log start offset is stored in a checkpoint, so that a crash cannot move it back. */
     public boolean isStartDurable() {
         return !state.shard().movedStarts().containsKey(topicPartition());

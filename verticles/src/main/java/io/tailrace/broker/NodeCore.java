@@ -152,7 +152,7 @@ public final class NodeCore {
         return List.of(
                 tiering.downloads(),
                 // It comes first, because the next checkpoint removes the evidence.
-                Component.starting("check of the logs", () -> metadata.checkLogs(vertx, directories.unmatched())),
+                Component.starting("check of the logs", () -> metadata.checkLogs(vertx, directories)),
                 storage(),
                 Component.starting("registration", () -> metadata.register(vertx)),
                 Component.verticles("replication", vertx, this::startReplication),

@@ -15,6 +15,7 @@ import io.tailrace.broker.controller.ControlPlane;
 import io.tailrace.broker.controller.ControllerClient;
 import io.tailrace.broker.controller.MetaProperties;
 import io.tailrace.broker.controller.NodeFeatures;
+import io.tailrace.broker.controller.PreviousRun;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.cluster.config.BrokerKeys;
 import io.tailrace.cluster.config.ConfigSchema;
@@ -26,6 +27,7 @@ import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.cluster.metadata.MetadataRecord;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.log.LogDirectories;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.net.InetAddress;
@@ -136,15 +138,21 @@ final class NodeMetadata {
 
     /**
      * Revokes a clean stop if logs or checkpoints were removed since. The node would otherwise stay in sync, or lead,
-     * with a log that is empty, or that recovery has cut at a damaged batch.
+     * with a log that is empty, or that recovery has cut at a damaged batch. After a crash, it revokes the claim to have
+     * all synced records in the same way.
      */
-    Future<?> checkLogs(Vertx vertx, Set<TopicPartition> unmatched) {
-        if (unmatched.isEmpty()) {
+    Future<?> checkLogs(Vertx vertx, LogDirectories directories) {
+        Set<TopicPartition> unmatched = directories.unmatched();
+        boolean hasAllLogs = directories.hasAllLogs();
+        if (unmatched.isEmpty() && hasAllLogs) {
             return Future.succeededFuture();
         }
         Path dir = config.metadata().dir();
         return vertx.executeBlocking(() -> {
-            if (CleanShutdown.read(dir, directoryIds) >= 0) {
+            boolean wasClean = CleanShutdown.read(dir, directoryIds) >= 0;
+            if (!wasClean && !hasAllLogs) {
+                CleanShutdown.forget(dir);
+            } else if (wasClean && !unmatched.isEmpty()) {
                 LOG.warn(
                         "{}: the log or its checkpoint was removed ({} in all); the node starts as it does after a crash",
                         unmatched.iterator().next(),
@@ -158,14 +166,21 @@ final class NodeMetadata {
     /** Makes this node known, with the addresses that clients reach it by; done when it may lead. */
     Future<?> register(Vertx vertx) {
         Path dir = config.metadata().dir();
-        return vertx.executeBlocking(() -> logLost ? -1L : CleanShutdown.read(dir, directoryIds))
-                .compose(previousEpoch -> plane.register(
-                        endpoints(config.listeners().bound()),
-                        config.node().rack(),
-                        previousEpoch,
-                        REGISTRATION_TIMEOUT_MS))
+        boolean syncsByDefault = config.explicit()
+                .getOrDefault("log.flush.interval.messages", "1")
+                .strip()
+                .equals("1");
+        return vertx.executeBlocking(() -> logLost
+                        ? PreviousRun.UNKNOWN
+                        : new PreviousRun(
+                                CleanShutdown.read(dir, directoryIds), CleanShutdown.readRunning(dir, directoryIds)))
+                .compose(previous -> plane.register(
+                        endpoints(config.listeners().bound()), config.node().rack(), previous, REGISTRATION_TIMEOUT_MS))
                 .compose(registered -> vertx.executeBlocking(() -> {
                     CleanShutdown.forget(dir);
+                    if (syncsByDefault) {
+                        CleanShutdown.running(dir, registered, directoryIds);
+                    }
                     RestoreNote.forget(dir);
                     return registered;
                 }));

@@ -30,8 +30,8 @@ import org.apache.kafka.common.protocol.Errors;
  * directory. The other is a node that has never sent a heartbeat to this controller, if the new process has the same
  * data directory ({@link Incarnation}).
  *
- * <p>A node leaves the ISR and the ELR after an unclean shutdown, which the controller detects because the node does
- * not report its previous broker epoch (KIP-966).
+ * <p>A node leaves the ISR after an unclean shutdown, which the controller detects because the node does not report its
+ * previous broker epoch (KIP-966). It stays eligible only if it has kept its logs ({@link NodeMoves#crashed}).
  */
 public final class BrokerChanges {
 
@@ -79,7 +79,7 @@ public final class BrokerChanges {
                 return duplicate(request.nodeId());
             }
             if (before.epoch() != request.previousBrokerEpoch()) {
-                moves.departed(request.nodeId(), true, draft);
+                moves.crashed(request.nodeId(), before.epoch() == request.crashedBrokerEpoch(), draft);
             }
         }
         long epoch = draft.image().version() + 1;

@@ -78,8 +78,8 @@ final class Decisions {
         creation = new TopicCreation(config, checks, names);
         topics = new TopicChanges(config, names, creation);
         configs = new ConfigAlterations(checks);
-        ElectionConfig electionConfig = new ElectionConfig(policy);
         sessions = new Sessions(config.liveness());
+        ElectionConfig electionConfig = new ElectionConfig(policy, sessions::wasHeard);
         ReplicaIndex index = new ReplicaIndex();
         moves = new NodeMoves(electionConfig, index);
         reassignments = new ReassignmentChanges(electionConfig);
@@ -196,8 +196,12 @@ final class Decisions {
     }
 
     private ControllerReply onHeartbeat(BrokerHeartbeat request, long nowMs, Draft draft) {
+        boolean isFirst = !sessions.wasHeard(request.nodeId());
         ControllerReply reply = heartbeats.decide(request, nowMs, draft);
         if (reply instanceof HeartbeatTaken it && it.outcome().isOk()) {
+            if (isFirst) {
+                moves.arrived(request.nodeId(), draft); // partitions may have waited to learn whether it runs
+            }
             features.heard(request.nodeId(), request.features(), draft);
             if (request.load().isPresent()) {
                 return onHeartbeat(request.nodeId(), request.load().get(), it, nowMs, draft);

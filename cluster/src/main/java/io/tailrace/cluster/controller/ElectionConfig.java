@@ -7,7 +7,10 @@ import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.IntPredicate;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.TopicConfig;
 
 /**
@@ -15,10 +18,29 @@ import org.apache.kafka.common.config.TopicConfig;
  */
 final class ElectionConfig {
 
-    private final ConfigPolicy policy;
+    private static final String DEFAULT_FLUSH_MESSAGES = "log.flush.interval.messages";
 
-    ElectionConfig(ConfigPolicy policy) {
+    private final ConfigPolicy policy;
+    private final IntPredicate heard;
+
+    /** @param heard tests whether a node has contacted this controller */
+    ElectionConfig(ConfigPolicy policy, IntPredicate heard) {
         this.policy = policy;
+        this.heard = heard;
+    }
+
+    /**
+     * Returns true unless the metadata lets the node acknowledge the topic's records before it syncs them. Only the node
+     * knows its properties file.
+     */
+    static boolean syncsEveryBatch(TopicImage topic, int node, ClusterImage image) {
+        return Stream.of(
+                        topic.configs().get(TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG),
+                        image.configs(ConfigTarget.broker(node)).get(DEFAULT_FLUSH_MESSAGES),
+                        image.configs(ConfigTarget.brokerDefaults()).get(DEFAULT_FLUSH_MESSAGES))
+                .filter(Objects::nonNull)
+                .limit(1)
+                .allMatch(value -> value.strip().equals("1"));
     }
 
     /** Returns the election rules of a topic. Every active node may lead. */
@@ -27,7 +49,8 @@ final class ElectionConfig {
                 node -> BrokerChanges.isActive(node, image),
                 Integer.parseInt(value(topic, image, TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, "1")),
                 Boolean.parseBoolean(value(topic, image, TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG, "false")),
-                LeaderRacks.of(topic.configs(), image));
+                LeaderRacks.of(topic.configs(), image),
+                heard);
     }
 
     private String value(TopicImage topic, ClusterImage image, String key, String last) {

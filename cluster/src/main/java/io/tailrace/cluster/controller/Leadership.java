@@ -16,9 +16,12 @@ import java.util.function.IntPredicate;
  *
  * <p><b>Eligible replicas</b> are the in-sync replicas (ISR) and the eligible leader replicas (ELR, KIP-966). The
  * latter left the ISR when it was, or became, smaller than {@code min.insync.replicas}. Nothing was committed after
- * that, so they have all committed records. The ELR is emptied when the ISR is large enough again. After an unclean
- * shutdown a replica may have lost records and is not eligible. It moves to the last known ELR, which tells a leader
- * with a damaged log where to look for them.
+ * that, so they have all committed records. The same holds for those that left while the partition had no leader. The
+ * ELR is emptied when a leader has a large enough ISR again. A replica that may have lost records is not eligible. It
+ * moves to the last known ELR, which tells a leader with a damaged log where to look for them.
+ *
+ * <p><b>A crash</b> takes no synced record, so such a replica only leaves the ISR ({@link #restarted}). If it is elected
+ * from the ELR, it is alone in the ISR, and therefore compares its log with the others before it leads.
  *
  * <p><b>The leader</b> stays as long as it can. Otherwise the first active member of the ISR leads, in order of
  * preference. Next comes the first active member of the ELR, which becomes the ISR; then any active replica, if unclean
@@ -41,19 +44,21 @@ final class Leadership {
      * @param active tests whether a node may lead
      * @param minInSync the topic's {@code min.insync.replicas}
      * @param uncleanAllowed the topic's {@code unclean.leader.election.enable}
+     * @param heard tests whether a node has contacted this controller. An active node that has not may have died together
+     *     with the previous controller
      */
-    record Rules(IntPredicate active, int minInSync, boolean uncleanAllowed, LeaderRacks racks) {
+    record Rules(IntPredicate active, int minInSync, boolean uncleanAllowed, LeaderRacks racks, IntPredicate heard) {
 
         Rules(IntPredicate active, int minInSync, boolean uncleanAllowed) {
-            this(active, minInSync, uncleanAllowed, LeaderRacks.NONE);
+            this(active, minInSync, uncleanAllowed, LeaderRacks.NONE, any -> true);
         }
 
         Rules without(int node) {
-            return new Rules(it -> it != node && active.test(it), minInSync, uncleanAllowed, racks);
+            return new Rules(it -> it != node && active.test(it), minInSync, uncleanAllowed, racks, heard);
         }
 
         Rules withUnclean() {
-            return new Rules(active, minInSync, true, racks);
+            return new Rules(active, minInSync, true, racks, heard);
         }
     }
 
@@ -77,6 +82,27 @@ final class Leadership {
                         minus(before.isr(), Set.of(node)),
                         crashed ? Set.of(node) : Set.of(),
                         rules.without(node)));
+    }
+
+    /**
+     * Returns the partition after {@code node} has crashed and kept its synced records, or empty if nothing changes.
+     *
+     * <p>After a power cut, the other members of the ISR may never return. So unless one of them is known to run, the
+     * partition has no leader until one is heard or all are fenced. Nothing is committed meanwhile, which keeps the node
+     * in the ELR whatever {@code min.insync.replicas} is. A leader that does run cannot commit either, because it still
+     * waits for this node.
+     */
+    static Optional<PartitionImage> restarted(PartitionImage before, int node, Rules rules) {
+        if (!before.late().isEmpty()) {
+            return without(before, node, true, rules);
+        }
+        if (!before.isr().contains(node)) {
+            return Optional.empty();
+        }
+        List<Integer> others = minus(before.isr(), Set.of(node));
+        boolean isContinued = others.stream().anyMatch(rules.active().and(rules.heard())::test);
+        PartitionImage from = isContinued ? before : before.withLeader(PartitionImage.NO_LEADER);
+        return changed(before, next(from, others, Set.of(), rules.without(node)));
     }
 
     /** Elects a leader for a leaderless partition after a node has returned. Returns empty if nothing changes. */
@@ -132,6 +158,8 @@ final class Leadership {
             trusted = reserve;
             reserve = List.of();
         }
+        IntPredicate electable =
+                before.leader() == PartitionImage.NO_LEADER ? rules.active().and(rules.heard()) : rules.active();
         boolean isUnclean = false;
         if (isr.stream().noneMatch(rules.active()::test)) {
             int successor = first(replicas, trusted, rules.active());
@@ -146,11 +174,13 @@ final class Leadership {
                 isr = trusted.isEmpty() ? intersect(before.isr(), replicas) : List.of(trusted.get(0));
             }
         }
-        int leader = isr.contains(before.leader()) && rules.active().test(before.leader())
+        int leader = isr.contains(before.leader()) && electable.test(before.leader())
                 ? before.leader()
-                : first(rules.racks().sorted(replicas), isr, rules.active());
+                : first(rules.racks().sorted(replicas), isr, electable);
         PartitionImage led = placed.withIsr(isr).withLeader(leader);
-        if (minus(isr, before.late()).size() >= placed.effectiveMinIsr(rules.minInSync()) || isUnclean) {
+        boolean commits = leader != PartitionImage.NO_LEADER
+                && minus(isr, before.late()).size() >= placed.effectiveMinIsr(rules.minInSync());
+        if (commits || isUnclean) {
             return led.withElr(List.of(), List.of()).withLate(intersect(intersect(before.late(), isr), trusted));
         }
         List<Integer> elr = minus(trusted, isr);

@@ -9,8 +9,10 @@ import io.tailrace.cluster.metadata.TopicImage;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 
 /** Updates leaders and ISRs when a node starts or stops, and restores preferred leaders. */
@@ -55,7 +57,7 @@ public final class NodeMoves {
      * scans all topics, because only the controller has an index of replicas by node.
      */
     public static List<TopicPartition> needing(int node, ClusterImage image, ConfigPolicy policy, int max) {
-        return needing(node, image.topics().values(), new ElectionConfig(policy), image, max);
+        return needing(node, image.topics().values(), new ElectionConfig(policy, any -> true), image, max);
     }
 
     private static List<TopicPartition> needing(
@@ -88,6 +90,27 @@ public final class NodeMoves {
                 index.on(node, draft.image()),
                 draft,
                 (partition, rules) -> Leadership.without(partition, node, crashed, rules));
+    }
+
+    /**
+     * Removes a node that has restarted after a crash from ISRs and leaderships.
+     *
+     * @param hasItsLogs true if it has the disks and logs of the crashed process. A crash takes nothing that was synced,
+     *     so its replicas of topics that sync each batch stay eligible
+     */
+    void crashed(int node, boolean hasItsLogs, Draft draft) {
+        ClusterImage image = draft.image();
+        Map<Boolean, List<TopicImage>> byIntact = index.on(node, image).stream()
+                .collect(Collectors.partitioningBy(
+                        topic -> hasItsLogs && ElectionConfig.syncsEveryBatch(topic, node, image)));
+        change(
+                byIntact.getOrDefault(true, List.of()),
+                draft,
+                (partition, rules) -> Leadership.restarted(partition, node, rules));
+        change(
+                byIntact.getOrDefault(false, List.of()),
+                draft,
+                (partition, rules) -> Leadership.without(partition, node, true, rules));
     }
 
     /** Elects leaders for the leaderless partitions of a node that has become active again. */

@@ -166,6 +166,9 @@ public sealed interface ControllerRequest {
      *     ISR and ELR
      * @param features the highest level of each feature that the node supports; empty from a release that does not
      *     report them
+     * @param crashedBrokerEpoch the broker epoch of the last process that used the node's disks, if they still have all
+     *     its logs; otherwise -1, or 0 from an earlier release. If it is the registered epoch, the replicas of topics
+     *     that sync each batch stay eligible
      */
     record RegisterBroker(
             int nodeId,
@@ -174,8 +177,20 @@ public sealed interface ControllerRequest {
             List<Endpoint> endpoints,
             Optional<String> rack,
             long previousBrokerEpoch,
-            Map<String, Short> features)
+            Map<String, Short> features,
+            long crashedBrokerEpoch)
             implements ControllerRequest {
+
+        public RegisterBroker(
+                int nodeId,
+                Uuid incarnationId,
+                String clusterId,
+                List<Endpoint> endpoints,
+                Optional<String> rack,
+                long previousBrokerEpoch,
+                Map<String, Short> features) {
+            this(nodeId, incarnationId, clusterId, endpoints, rack, previousBrokerEpoch, features, -1);
+        }
 
         public RegisterBroker(
                 int nodeId, Uuid incarnationId, String clusterId, List<Endpoint> endpoints, Optional<String> rack) {

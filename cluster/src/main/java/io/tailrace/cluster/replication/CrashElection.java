@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Decides who leads a partition after a crash. It keeps a replica that has lost records from leading, if another replica
  * still has them.
  *
- * <p>After all replicas have crashed, the controller elects the last one that returns, and knows nothing about its log.
+ * <p>After all replicas have crashed, the controller elects one that should have all committed records, without seeing its log.
  * Recovery may have cut that log at a damaged batch, which looks like a torn write, or the disk may be new. The
  * followers would then truncate acknowledged records.
  *
@@ -61,6 +61,8 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
     public enum OwnLog {
         /** The log was found on the disk. */
         FOUND,
+        /** Recovery has cut the log's end. That is usually an unsynced write, but may have been a damaged record. */
+        CUT,
         /** The log was created since the node started, so an earlier one may be lost. */
         NEW,
         /** The log is readable, but segments were removed from it. */
@@ -157,6 +159,12 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
     /** See {@link Event.RoundStarted#crashed}. */
     private List<Integer> crashed = List.of();
 
+    /** See {@link Event.RoundStarted#lastInSync}. */
+    private List<Integer> lastInSync = List.of();
+
+    /** True once another replica that was in sync has compared its log, or any other if the metadata lists none. */
+    private boolean hasWitness;
+
     private boolean hasWarned;
 
     /** The results of the current round, by node id. */
@@ -222,6 +230,7 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
                                 .toList()
                         : List.of();
                 crashed = started.crashed();
+                lastInSync = started.lastInSync();
                 compared = replicas;
                 List<Effect> requests = requests(nowMs);
                 comparisons.clear();
@@ -234,7 +243,11 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
                     return log == OwnLog.CORRUPT ? replaceCorrupt(nowMs) : decide(nowMs);
                 }
             }
-            case Event.Compared it -> comparisons.put(it.node(), it.comparison());
+            case Event.Compared it -> {
+                comparisons.put(it.node(), it.comparison());
+                hasWitness |=
+                        it.comparison().endOffset() >= 0 && (lastInSync.isEmpty() || lastInSync.contains(it.node()));
+            }
             case Event.Unanswered it -> {
                 boolean isDown = it.isUnserved()
                         && !hasLostLog()
@@ -274,9 +287,11 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
         return replicas.brokerEpochs().containsKey(node);
     }
 
-    /** Returns true if this node's log is gone or cannot be loaded. It then waits as long for nodes that are down as for active ones. */
+    /** Returns true if this node's log may lack records. It then waits as long for nodes that are down as for active ones. */
     private boolean hasLostLog() {
-        return log == OwnLog.CORRUPT || (log == OwnLog.NEW && replicas.leaderEpoch() > 0);
+        return log == OwnLog.CORRUPT
+                || (log == OwnLog.NEW && replicas.leaderEpoch() > 0)
+                || (log == OwnLog.CUT && !hasWitness);
     }
 
     /** Returns true if a node has not responded, or has a longer log and cannot join the ISR yet. */

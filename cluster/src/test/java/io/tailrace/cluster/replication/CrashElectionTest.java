@@ -193,6 +193,18 @@ final class CrashElectionTest {
     }
 
     @Test
+    void aCutLogWaitsForANodeThatIsDownUnlessAnotherInSyncReplicaHasResponded() {
+        lastInSync = List.of(3);
+        elect(OwnLog.CUT, replicas(4, 2, 1, 2));
+        assertThat(round(MAX_WAIT_MS - 1, notLonger(2, 3, 5), down(3))).isEmpty();
+        assertThat(round(MAX_WAIT_MS, notLonger(2, 3, 5), down(3))).endsWith(LEAD);
+
+        lastInSync = List.of(2, 3);
+        elect(OwnLog.CUT, replicas(4, 2, 1, 2));
+        assertThat(round(MAX_UNSERVED_MS, notLonger(2, 3, 5), down(3))).containsExactly(LEAD);
+    }
+
+    @Test
     void asksAFencedNodeOnlyAtFirst() {
         elect(OwnLog.FOUND, replicas(4, 2, 1, 2));
 

@@ -16,10 +16,15 @@ import java.util.List;
  * <p>The file is deleted only after the next registration. A node that stops before then has acknowledged nothing new,
  * so it is still clean. If a crash leaves an outdated file, the controller ignores it, because its epoch is older than
  * the node's registration.
+ *
+ * <p>{@code running.epoch} has the same format, and is written after each registration. After a crash it proves that the
+ * directories are those of that epoch, so that they have every record that was synced in it.
  */
 public final class CleanShutdown {
 
     private static final String FILE = "clean-shutdown.epoch";
+
+    private static final String RUNNING_FILE = "running.epoch";
 
     private CleanShutdown() {}
 
@@ -30,11 +35,20 @@ public final class CleanShutdown {
      * @return the epoch, or -1 if there was no clean stop or one of its directories is missing
      */
     public static long read(Path dir, List<String> directoryIds) throws IOException {
-        Path file = dir.resolve(FILE);
+        return readEpoch(dir.resolve(FILE), directoryIds);
+    }
+
+    /** Returns the epoch of the last registered process, or -1 if it is unknown or one of its directories is missing. */
+    public static long readRunning(Path dir, List<String> directoryIds) throws IOException {
+        return readEpoch(dir.resolve(RUNNING_FILE), directoryIds);
+    }
+
+    private static long readEpoch(Path file, List<String> directoryIds) throws IOException {
         if (!Files.exists(file)) {
             return -1;
         }
-        List<String> noted = List.of(Files.readString(file).strip().split("\\s+"));
+        List<String> noted = List.of(
+                Files.readString(file, StandardCharsets.ISO_8859_1).strip().split("\\s+"));
         if (!directoryIds.containsAll(noted.subList(1, noted.size()))) {
             return -1;
         }
@@ -55,10 +69,11 @@ public final class CleanShutdown {
         return noted.subList(1, noted.size());
     }
 
-    /** Deletes the file. Call this once the node has reported the result of {@link #read} to the controller. */
+    /** Deletes both files. Call this once the controller has been told their epochs, or if records may be missing. */
     public static void forget(Path dir) throws IOException {
         Path file = dir.resolve(FILE);
-        if (Files.deleteIfExists(file)) {
+        boolean wasRunning = Files.deleteIfExists(dir.resolve(RUNNING_FILE));
+        if (Files.deleteIfExists(file) || wasRunning) {
             SyncedFile.syncFolderOf(file);
         }
     }
@@ -69,7 +84,16 @@ public final class CleanShutdown {
      * @param directoryIds the ids of the log directories, which must all be online
      */
     public static void leave(Path dir, long brokerEpoch, List<String> directoryIds) throws IOException {
+        write(dir.resolve(FILE), brokerEpoch, directoryIds);
+    }
+
+    /** Records that this process has registered with these log directories. */
+    public static void running(Path dir, long brokerEpoch, List<String> directoryIds) throws IOException {
+        write(dir.resolve(RUNNING_FILE), brokerEpoch, directoryIds);
+    }
+
+    private static void write(Path file, long brokerEpoch, List<String> directoryIds) throws IOException {
         String text = brokerEpoch + "\n" + String.join("\n", directoryIds) + "\n";
-        SyncedFile.write(dir.resolve(FILE), text.getBytes(StandardCharsets.UTF_8));
+        SyncedFile.write(file, text.getBytes(StandardCharsets.UTF_8));
     }
 }

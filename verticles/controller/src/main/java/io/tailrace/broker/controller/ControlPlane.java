@@ -56,9 +56,6 @@ public final class ControlPlane {
     /** The registration timeout is divided among this many attempts, because a request may be lost. */
     private static final int REGISTRATION_ATTEMPTS = 4;
 
-    /** The previous broker epoch of a node that was not stopped cleanly. */
-    private static final long NOT_CLEAN = -1;
-
     private static final Set<Errors> WORTH_A_RETRY =
             Set.of(Errors.NOT_CONTROLLER, Errors.REQUEST_TIMED_OUT, Errors.DUPLICATE_BROKER_REGISTRATION);
 
@@ -134,15 +131,14 @@ public final class ControlPlane {
      * metadata log, and not fenced.
      *
      * @param endpoints the addresses to advertise to clients
-     * @param previousBrokerEpoch the node's epoch at its last stop, or -1 if that stop was not clean
      * @param timeoutMs how long to keep trying: another process of the same node id may have to be fenced first
      * @return the broker epoch of this start
      */
     public Future<Long> register(
-            List<Endpoint> endpoints, Optional<String> rack, long previousBrokerEpoch, long timeoutMs) {
+            List<Endpoint> endpoints, Optional<String> rack, PreviousRun previous, long timeoutMs) {
         this.endpoints = List.copyOf(endpoints);
         Deadline deadline = Deadline.after(timeoutMs);
-        return register(registration(rack, previousBrokerEpoch), timeoutMs).compose(epoch -> {
+        return register(registration(rack, previous), timeoutMs).compose(epoch -> {
             Heartbeat beating = new Heartbeat(
                     vertx,
                     verticle.context(),
@@ -176,18 +172,19 @@ public final class ControlPlane {
     }
 
     private Future<Long> registerAgain(Optional<String> rack, long timeoutMs) {
-        return register(registration(rack, NOT_CLEAN), timeoutMs);
+        return register(registration(rack, PreviousRun.UNKNOWN), timeoutMs);
     }
 
-    private RegisterBroker registration(Optional<String> rack, long previousBrokerEpoch) {
+    private RegisterBroker registration(Optional<String> rack, PreviousRun previous) {
         return new RegisterBroker(
                 config.nodeId(),
                 incarnationId,
                 config.clusterId(),
                 endpoints,
                 rack,
-                previousBrokerEpoch,
-                config.highestLevels());
+                previous.cleanEpoch(),
+                config.highestLevels(),
+                previous.syncedEpoch());
     }
 
     private Future<Long> untilActive(long epoch) {

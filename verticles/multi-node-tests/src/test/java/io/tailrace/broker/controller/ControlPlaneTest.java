@@ -77,7 +77,7 @@ class ControlPlaneTest {
 
     private static long started(ControlPlane node) {
         await(node.start());
-        return await(node.register(List.of(ENDPOINT), Optional.of("rack"), -1, 30_000));
+        return await(node.register(List.of(ENDPOINT), Optional.of("rack"), PreviousRun.UNKNOWN, 30_000));
     }
 
     private static CreateTopics create(String name) {
@@ -115,7 +115,7 @@ class ControlPlaneTest {
                 sent.next();
             }
         });
-        assertThat(await(node.register(List.of(ENDPOINT), Optional.empty(), -1, 8_000)))
+        assertThat(await(node.register(List.of(ENDPOINT), Optional.empty(), PreviousRun.UNKNOWN, 8_000)))
                 .isNotNegative();
         assertThat(registrations).hasValueGreaterThan(1);
     }

@@ -148,7 +148,10 @@ final class LogComparisons {
         if (partition.lacksRecords()) {
             return OwnLog.INCOMPLETE;
         }
-        return partition.hasNewLog() ? OwnLog.NEW : OwnLog.FOUND;
+        if (partition.hasNewLog()) {
+            return OwnLog.NEW;
+        }
+        return partition.log().wasCutByRecovery() ? OwnLog.CUT : OwnLog.FOUND;
     }
 
     private void schedule(long delayMs) {

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.controller;
+
+/**
+ * The broker epochs that a node's disks can prove at its start; see {@link CleanShutdown}.
+ *
+ * @param cleanEpoch the epoch of the last clean stop, or -1
+ * @param syncedEpoch the epoch whose synced records the disks still have, or -1
+ */
+public record PreviousRun(long cleanEpoch, long syncedEpoch) {
+
+    /** The state of a new node, or of one that may have lost records. */
+    public static final PreviousRun UNKNOWN = new PreviousRun(-1, -1);
+}
