@@ -86,13 +86,11 @@ public final class ClusterProcesses implements AutoCloseable {
 
     /** Starts a node with another command in place of {@code tailrace}, such as that of an earlier release. */
     public void start(int node, List<String> tailrace, String... settings) throws IOException {
-        Place place = places.get(node - 1);
         Map<String, String> config = config(node);
         for (int i = 0; i < settings.length; i += 2) {
             config.put(settings[i], settings[i + 1]);
         }
-        List<String> command = new ArrayList<>(place.prefix());
-        command.addAll(tailrace);
+        List<String> command = new ArrayList<>(tailrace);
         command.add("start");
         config.forEach((key, value) -> {
             if (!value.isEmpty()) {
@@ -100,6 +98,13 @@ public final class ClusterProcesses implements AutoCloseable {
                 command.add(key + "=" + value);
             }
         });
+        run(node, command);
+    }
+
+    /** Starts any program as the node's process, such as another broker, and returns at once. */
+    public void run(int node, List<String> program) throws IOException {
+        List<String> command = new ArrayList<>(places.get(node - 1).prefix());
+        command.addAll(program);
         Files.createDirectories(dir);
         running.put(node, Command.of(command).startAppending(output(node)));
     }

@@ -40,6 +40,10 @@ public record Anomaly(Kind kind, String detail) {
         LOG_DIVERGENCE,
         /** The cluster did not come back after all was mended. */
         NO_RECOVERY,
+        /** Clients could not continue during a fault that left a healthy majority, or the cluster did not settle. */
+        NO_PROGRESS,
+        /** A leader acknowledged a record although its successor was leading. */
+        STALE_LEADER,
         /** A class of faults of which there was none: the run says nothing of it. */
         NO_FAULT,
         /** The status hid a problem, or reported one that did not exist. */

@@ -6,12 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.ClusterProcesses.Place;
-import io.tailrace.broker.chaos.Operation.Committed;
 import io.tailrace.broker.chaos.Operation.Mode;
 import io.tailrace.broker.chaos.Operation.Poll;
-import io.tailrace.broker.chaos.Operation.Seen;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,11 +20,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TopicExistsException;
-import org.apache.kafka.common.serialization.ByteBufferDeserializer;
 
 /** One run from a seed: a cluster, a load, faults for some time, all mended, a last look at everything, a verdict. */
 final class ChaosRun {
@@ -121,9 +115,10 @@ final class ChaosRun {
                     nemesis.mend();
                     nemesis.recover("everything");
                     nemesis.untilSound();
-                    untilNoTransactionIsOpen(cluster.bootstrap());
-                    lookAtAll(cluster.bootstrap());
-                    lookAtGroups(view);
+                    FinalRead last = new FinalRead(cluster.bootstrap(), partitions, history);
+                    last.endTransactions(TRANSACTIONAL);
+                    last.readRecords();
+                    last.readCommits(view, List.of(ALONE, CLASSIC, CONSUMER));
                 } catch (IllegalStateException stuck) {
                     cluster.dumpThreads();
                     cluster.dumpHeaps();
@@ -222,76 +217,9 @@ final class ChaosRun {
     private void lookAllTheSame(String bootstrap) {
         if (history.operations().stream().noneMatch(it -> it instanceof Poll poll && poll.mode() == Mode.FINAL)) {
             try {
-                lookAtAll(bootstrap);
+                new FinalRead(bootstrap, partitions, history).readRecords();
             } catch (IllegalStateException dark) {
                 history.note("no last look: " + dark);
-            }
-        }
-    }
-
-    /** A transaction that cannot be ended would block read_committed consumers for ever. */
-    private void untilNoTransactionIsOpen(String bootstrap) throws InterruptedException {
-        long patienceMs = history.nowMs() + 120_000;
-        Map<String, Object> uncommitted = new HashMap<>(ConsumerLoop.config(bootstrap));
-        uncommitted.put("isolation.level", "read_uncommitted");
-        try (KafkaConsumer<ByteBuffer, ByteBuffer> all =
-                        new KafkaConsumer<>(uncommitted, new ByteBufferDeserializer(), new ByteBufferDeserializer());
-                KafkaConsumer<ByteBuffer, ByteBuffer> committed = new KafkaConsumer<>(
-                        ConsumerLoop.config(bootstrap), new ByteBufferDeserializer(), new ByteBufferDeserializer())) {
-            for (String id : TRANSACTIONAL) {
-                TransactionLoop.settle(bootstrap, id);
-            }
-            Map<TopicPartition, Long> ends = all.endOffsets(partitions, Duration.ofSeconds(60));
-            Map<TopicPartition, Long> stable = Map.of();
-            while (!ends.equals(stable)) {
-                if (history.nowMs() > patienceMs) {
-                    throw new IllegalStateException(
-                            "a transaction stays open: committed readers get to " + stable + " of " + ends);
-                }
-                TimeUnit.MILLISECONDS.sleep(100);
-                stable = committed.endOffsets(partitions, Duration.ofSeconds(60));
-            }
-        } catch (org.apache.kafka.common.KafkaException broken) {
-            throw new IllegalStateException("transactions cannot be ended: " + broken, broken);
-        }
-    }
-
-    /** Every partition from its beginning to its end, by a consumer that has seen nothing yet. */
-    private void lookAtAll(String bootstrap) {
-        long patienceMs = history.nowMs() + 120_000;
-        List<Poll> polls = new ArrayList<>();
-        try (KafkaConsumer<ByteBuffer, ByteBuffer> consumer = new KafkaConsumer<>(
-                ConsumerLoop.config(bootstrap), new ByteBufferDeserializer(), new ByteBufferDeserializer())) {
-            consumer.assign(partitions);
-            consumer.seekToBeginning(partitions);
-            Map<TopicPartition, Long> ends = consumer.endOffsets(partitions, Duration.ofSeconds(60));
-            while (!ends.entrySet().stream()
-                    .allMatch(it -> consumer.position(it.getKey(), Duration.ofSeconds(60)) >= it.getValue())) {
-                if (history.nowMs() > patienceMs) {
-                    throw new IllegalStateException("the final reader does not get to " + ends);
-                }
-                List<Seen> seen = new ArrayList<>();
-                for (ConsumerRecord<ByteBuffer, ByteBuffer> record : consumer.poll(Duration.ofMillis(200))) {
-                    seen.add(new Seen(
-                            new TopicPartition(record.topic(), record.partition()),
-                            record.offset(),
-                            record.value().getLong()));
-                }
-                polls.add(new Poll(0, Mode.FINAL, 0, history.nowMs(), List.copyOf(seen)));
-            }
-            polls.forEach(history::add); // all or nothing: what a broken look did not get to is not lost
-        } catch (org.apache.kafka.common.KafkaException broken) {
-            throw new IllegalStateException("the final reader cannot read: " + broken, broken);
-        }
-    }
-
-    private void lookAtGroups(ClusterView view) throws InterruptedException {
-        for (String group : List.of(ALONE, CLASSIC, CONSUMER)) {
-            long beganMs = history.nowMs();
-            var committed = view.committed(group);
-            for (TopicPartition partition : partitions) {
-                var it = committed.get(partition);
-                history.add(new Committed(group, partition, it == null ? -1 : it.offset(), beganMs));
             }
         }
     }

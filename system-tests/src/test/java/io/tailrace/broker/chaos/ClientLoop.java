@@ -19,6 +19,7 @@ abstract class ClientLoop implements AutoCloseable {
     private final CountDownLatch ended = new CountDownLatch(1);
     private final Thread thread;
     private volatile boolean wanted = true;
+    private boolean hasDefaultTimeouts;
 
     /** Mean time between two deaths of a client object. */
     private int meanLifeMs = 30_000;
@@ -35,9 +36,18 @@ abstract class ClientLoop implements AutoCloseable {
         return this;
     }
 
+    /** Leaves the timeouts and backoffs of the loop's clients at Kafka's defaults. Call it before {@link #start}. */
+    final ClientLoop withDefaultTimeouts() {
+        hasDefaultTimeouts = true;
+        return this;
+    }
+
     /** Returns a client's configuration, in which the settings of {@link #with} override the defaults. */
     final Map<String, Object> configured(Map<String, Object> defaults) {
         Map<String, Object> config = new HashMap<>(defaults);
+        if (hasDefaultTimeouts) {
+            config.keySet().removeIf(key -> key.endsWith(".ms"));
+        }
         config.putAll(settings);
         return config;
     }

@@ -3,15 +3,11 @@ package io.tailrace.broker.chaos;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tailrace.broker.NodeJvm;
 import io.tailrace.broker.chaos.Anomaly.Kind;
 import io.tailrace.broker.command.Commands;
-import io.tailrace.support.Command;
 import io.tailrace.support.Minio;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -30,7 +26,6 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -190,7 +185,7 @@ final class EverythingRun {
         StorageFaults storage = new StorageFaults(cluster, minio, nodes);
         Map<String, Disruption> faults = faults(nodes, storage, new StoreOperations(cluster, nodes, storage, settings));
         if (!options.earlier().isEmpty()) {
-            cluster.beginWith(earlierRelease());
+            cluster.beginWith(EarlierRelease.command(options.earlier(), dir));
         }
         cluster.startFounders();
         status.awaitWhole();
@@ -299,28 +294,6 @@ final class EverythingRun {
             });
         }
         longestFaultMs = 0;
-    }
-
-    /** Returns the command that runs the earlier release, after unpacking its archive. */
-    private List<String> earlierRelease() throws IOException, InterruptedException {
-        Path jar = Path.of(options.earlier()).toAbsolutePath();
-        if (!Files.isRegularFile(jar)) {
-            throw new IllegalArgumentException("--earlier: there is no file " + jar);
-        }
-        if (!jar.toString().endsWith(".jar")) {
-            Path unpacked = Files.createDirectories(dir.resolve("earlier"));
-            String tool = jar.toString().endsWith(".zip") ? Command.jdkTool("jar") : "tar";
-            Command.of(tool, "xf", jar.toString()).in(unpacked).run().assertSuccess();
-            try (Stream<Path> files = Files.walk(unpacked, 2)) {
-                jar = files.filter(it -> it.endsWith("tailrace.jar"))
-                        .findFirst()
-                        .orElseThrow(() -> new IllegalArgumentException("--earlier: the archive has no tailrace.jar"));
-            }
-        }
-        List<String> command = new ArrayList<>(List.of(Command.jdkTool("java")));
-        command.addAll(NodeJvm.SMALL);
-        command.addAll(List.of("-jar", jar.toString()));
-        return command;
     }
 
     /** Stops retention, waits for a verified point, and returns what that point must have. */

@@ -15,6 +15,11 @@ final class Figures {
                 + sorted.getLast() + " ms";
     }
 
+    /** @param ms at least one */
+    static long median(List<Long> ms) {
+        return at(ms.stream().sorted().toList(), 0.5);
+    }
+
     /** The smallest that is not below this share of all. */
     private static long at(List<Long> sorted, double share) {
         return sorted.get((int) Math.ceil(share * sorted.size()) - 1);

@@ -19,17 +19,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Twelve producers offer three nodes more than they can take. It runs alone, because it uses all cores. */
+/** Twelve producers offer three nodes more than they can take. It runs alone, because it uses all cores. {@code bin/chaos flood} runs it for a given time. */
 @Isolated
 @Tag("cluster")
 class FloodIT {
 
     private static final String TOPIC = "flood";
     private static final long RECORDS = Long.getLong("tailrace.flood.records", 12_000);
+
+    /** If this is not 0, it ends the flood instead of the number of records. */
+    private static final long SECONDS = Long.getLong("tailrace.chaos.seconds", 0);
+
     private static final int PRODUCERS = Integer.getInteger("tailrace.flood.producers", 12);
 
     @Test
-    void storesEachRecordOnceAndKeepsAllReplicasInSync(@TempDir Path directory) throws Exception {
+    void storesEachRecordOnceAndKeepsAllLeadersAndReplicas(@TempDir Path directory) throws Exception {
         try (ClusterProcesses cluster = new ClusterProcesses(directory, 3)) {
             for (int node = 1; node <= 3; node++) {
                 cluster.start(node, "log.retention.check.interval.ms", "2000", "cluster.tls", "off");
@@ -40,17 +44,40 @@ class FloodIT {
                 admin.createTopics(List.of(Flood.topic(TOPIC))).all().get();
                 cluster.eventually(() -> assertThat(stored(admin)).isZero());
 
+                cluster.eventually(
+                        () -> assertThat(Placement.at(cluster.address(1)).incomplete())
+                                .isEmpty());
+                Placement before = Placement.at(cluster.address(1));
+                long term = term(admin);
+
                 Flood flood = new Flood();
-                flood.run(cluster.bootstrap(), TOPIC, PRODUCERS, RECORDS, Duration.ofMinutes(10));
+                if (SECONDS == 0) {
+                    flood.run(cluster.bootstrap(), TOPIC, PRODUCERS, RECORDS, Duration.ofMinutes(10));
+                    assertThat(flood.acknowledged())
+                            .as(() -> flood.errors() + cluster.outputs())
+                            .isEqualTo(RECORDS);
+                } else {
+                    flood.run(cluster.bootstrap(), TOPIC, PRODUCERS, Long.MAX_VALUE, Duration.ofSeconds(SECONDS));
+                    System.out.println("flood: " + flood.acknowledged() + " records of 100 KB in " + SECONDS + " s");
+                }
 
                 assertThat(flood.errors()).as(cluster::outputs).isEmpty();
-                assertThat(flood.acknowledged()).isEqualTo(RECORDS);
-                assertThat(stored(admin)).as(cluster::outputs).isEqualTo(RECORDS);
+                assertThat(stored(admin)).as(cluster::outputs).isEqualTo(flood.acknowledged());
+                // Each node leads partitions. If it was fenced or demoted, however briefly, their epochs have risen.
+                assertThat(Placement.at(cluster.address(1)))
+                        .as(cluster::outputs)
+                        .isEqualTo(before);
+                assertThat(term(admin)).as(cluster::outputs).isEqualTo(term);
             }
             for (int node = 1; node <= 3; node++) {
                 assertThat(cluster.printed(node)).noneMatch(line -> line.contains("left the in-sync replicas"));
             }
         }
+    }
+
+    /** Returns the term of the metadata log, which rises with each election of a controller. */
+    private static long term(Admin admin) throws Exception {
+        return admin.describeMetadataQuorum().quorumInfo().get().leaderEpoch();
     }
 
     private static long stored(Admin admin) throws Exception {

@@ -2,13 +2,18 @@
 package io.tailrace.broker.chaos;
 
 import io.tailrace.broker.ClusterProcesses.Place;
+import io.tailrace.support.Command;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Each node in a network namespace of its own on one bridge, with its own ext4 or XFS file system in a file. Needs Linux, root, iproute2,
@@ -20,7 +25,12 @@ import java.util.Set;
  * <p><b>Power</b>: the shutdown call of both file systems drops unsynced data in memory ({@code EXT4_IOC_SHUTDOWN}, without a flush of the
  * journal). Then the file system is mounted again from its file.
  *
- * <p><b>Slowness</b>: {@code fsfreeze} holds writers and syncs.
+ * <p><b>A hung disk</b>: {@code fsfreeze} holds writers and syncs.
+ *
+ * <p><b>A slow disk</b>: the disk's file lies on a second file system, its <em>device</em>. That is frozen, and thaws for an instant five
+ * times a second. Writes to the page cache stay fast, and each sync takes 200 ms.
+ *
+ * <p>A separate process removes everything when its input closes, so a killed test leaves no frozen file system either.
  */
 final class RootSite implements Site {
 
@@ -36,7 +46,38 @@ final class RootSite implements Site {
     /** Flag of the shutdown call: the journal is not flushed first. */
     private static final int NO_LOG_FLUSH = 2;
 
+    /** Calls FIFREEZE and FITHAW in turn, until the input closes. */
+    private static final String SLOW_DEVICE =
+            """
+            open(F, '<', $ARGV[0]) or die $!;
+            vec($input, 0, 1) = 1;
+            do {
+                ioctl(F, 0xc0045877, 0) or die $!;
+                $closed = select($ready = $input, undef, undef, 0.2);
+                ioctl(F, 0xc0045878, 0) or die $!;
+            } until $closed;
+            """;
+
+    /** The arguments are the directory, the prefix of the network's names, and the number of nodes. */
+    private static final String CLEAN_UP =
+            """
+            read -r _
+            for node in $(seq "$3"); do
+              for mount in "$1/device$node" "$1/disk$node"; do
+                mountpoint -q "$mount" && fsfreeze -u "$mount"
+              done
+              for mount in "$1/disk$node" "$1/device$node"; do
+                mountpoint -q "$mount" && { umount "$mount" || umount -l "$mount"; }
+              done
+              ip netns del "$2-$node"
+            done
+            ip link del "$2b"
+            """;
+
     private final Path dir;
+    private final boolean hasDevices;
+    private final Process cleaner;
+    private final Map<Integer, Process> slowed = new HashMap<>();
     private final String name;
     private final String net;
     private final List<Place> places = new ArrayList<>();
@@ -46,10 +87,23 @@ final class RootSite implements Site {
 
     /** @param dir for the disks; made */
     RootSite(Path dir, int nodes) throws IOException {
+        this(dir, nodes, false);
+    }
+
+    /** Returns a site whose disks support {@link #slowDown}. */
+    static RootSite withDevices(Path dir, int nodes) throws IOException {
+        return new RootSite(dir, nodes, true);
+    }
+
+    private RootSite(Path dir, int nodes, boolean hasDevices) throws IOException {
+        this.hasDevices = hasDevices;
         long own = ProcessHandle.current().pid();
         this.dir = Files.createDirectories(dir);
         this.name = "tr" + own % 100_000;
         this.net = "198.18." + own % 250 + ".";
+        // In a session of its own, it survives a signal to the test's process group.
+        this.cleaner = Command.of("setsid", "sh", "-c", CLEAN_UP, "sh", dir.toString(), name, Integer.toString(nodes))
+                .start(dir.resolve("clean-up.txt"));
         try {
             Shell.run("ip", "link", "add", bridge(), "type", "bridge");
             Shell.run("ip", "addr", "add", net + "254/24", "dev", bridge());
@@ -86,7 +140,11 @@ final class RootSite implements Site {
     }
 
     private Path image(int node) {
-        return dir.resolve("disk" + node + ".img");
+        return (hasDevices ? deviceMount(node) : dir).resolve("disk" + node + ".img");
+    }
+
+    private Path deviceMount(int node) {
+        return dir.resolve("device" + node);
     }
 
     /** Of the network alone: a mount name space of their own (as {@code ip netns exec} makes) would keep other nodes' disks mounted. */
@@ -106,6 +164,17 @@ final class RootSite implements Site {
     }
 
     private void format(int node) throws IOException {
+        if (hasDevices) {
+            String device = deviceMount(node) + ".img";
+            Shell.run("truncate", "-s", Long.toString(2 * DISK_BYTES), device);
+            Shell.run("mkfs.ext4", "-q", "-F", "-O", "^has_journal", device);
+            Shell.run(
+                    "mount",
+                    "-o",
+                    "loop",
+                    device,
+                    Files.createDirectories(deviceMount(node)).toString());
+        }
         Shell.run("truncate", "-s", Long.toString(DISK_BYTES), image(node).toString());
         String image = image(node).toString();
         switch (FILE_SYSTEM) {
@@ -196,14 +265,42 @@ final class RootSite implements Site {
 
     @Override
     public void freeze(int node) {
-        Shell.run("fsfreeze", "-f", mount(node).toString());
+        Shell.run("fsfreeze", "-f", mounted(mount(node)));
         frozen.add(node);
+    }
+
+    /** Makes each sync of the node's disk take 200 ms, until {@link #thaw}. */
+    void slowDown(int node) throws IOException {
+        slowed.put(
+                node,
+                Command.of("perl", "-e", SLOW_DEVICE, mounted(deviceMount(node)))
+                        .startAppending(dir.resolve("slow-disks.txt")));
+    }
+
+    /** Throws unless the path is a mount point. Freezing another directory would freeze the machine's own disk. */
+    private static String mounted(Path path) {
+        Shell.run("mountpoint", path.toString());
+        return path.toString();
+    }
+
+    /** Closes the input of a process, and returns its exit code. */
+    private static int end(Process process) {
+        try {
+            process.getOutputStream().close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return process.onExit().orTimeout(2, TimeUnit.MINUTES).join().exitValue();
     }
 
     @Override
     public void thaw(int node) {
         if (frozen.remove(node)) {
             Shell.run("fsfreeze", "-u", mount(node).toString());
+        }
+        Process slowing = slowed.remove(node);
+        if (slowing != null && end(slowing) != 0) {
+            throw new IllegalStateException("the disk of node " + node + " was not slowed down; see " + dir);
         }
     }
 
@@ -221,17 +318,10 @@ final class RootSite implements Site {
 
     @Override
     public void close() {
-        for (int node : Set.copyOf(frozen)) {
-            thaw(node);
+        try {
+            slowed.values().forEach(RootSite::end);
+        } finally {
+            end(cleaner);
         }
-        for (int node = 1; node <= 9; node++) {
-            if (Files.exists(image(node))) {
-                Shell.tryRun("umount", mount(node).toString());
-            }
-            if (Files.exists(Path.of("/run/netns", namespace(node)))) {
-                Shell.tryRun("ip", "netns", "del", namespace(node));
-            }
-        }
-        Shell.tryRun("ip", "link", "del", bridge());
     }
 }

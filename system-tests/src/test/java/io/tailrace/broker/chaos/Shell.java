@@ -36,15 +36,6 @@ final class Shell {
         }
     }
 
-    /** For cleaning up: failure is no reason not to go on. */
-    static void tryRun(String... command) {
-        try {
-            run(command);
-        } catch (IllegalStateException | UncheckedIOException already) {
-            // It was not there, or is gone.
-        }
-    }
-
     static boolean isRoot() {
         return System.getProperty("os.name").equals("Linux")
                 && run("id", "-u").strip().equals("0");

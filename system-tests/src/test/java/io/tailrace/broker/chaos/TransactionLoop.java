@@ -39,6 +39,7 @@ final class TransactionLoop extends ClientLoop {
     private final List<TopicPartition> partitions;
     private final String transactionalId;
     private int maxPauseMs = 200;
+    private volatile long lastCommittedBeganMs = -1;
 
     TransactionLoop(
             String bootstrap, List<TopicPartition> partitions, String transactionalId, History history, long seed) {
@@ -52,6 +53,11 @@ final class TransactionLoop extends ClientLoop {
     TransactionLoop pausing(int maxMs) {
         maxPauseMs = maxMs;
         return this;
+    }
+
+    /** Returns true if a transaction that began after this time has been committed. */
+    boolean hasCommittedSince(long sinceMs) {
+        return lastCommittedBeganMs > sinceMs;
     }
 
     private static KafkaProducer<Void, ByteBuffer> producer(Map<String, Object> settings, String transactionalId) {
@@ -108,6 +114,7 @@ final class TransactionLoop extends ClientLoop {
                 outcome = Outcome.UNKNOWN;
                 producer.commitTransaction();
                 outcome = Outcome.OK;
+                lastCommittedBeganMs = written.getFirst().beganMs();
             }
             return count;
         } catch (RuntimeException fallenOut) {

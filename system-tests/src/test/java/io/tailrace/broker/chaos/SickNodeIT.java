@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.parallel.ResourceLock;
+
+/** One machine dies, hangs, slows down or is cut off. Needs root. {@code bin/chaos sick} runs all faults. */
+@ResourceLock(RootSite.NETWORK)
+@Tag("cluster")
+@EnabledIfSystemProperty(named = "tailrace.chaos.faults", matches = ".+")
+class SickNodeIT {
+
+    @Test
+    void clientsContinueAndTheNodeReturnsByItself() throws Exception {
+        assumeTrue(Shell.isRoot(), "network namespaces and loop devices need root");
+        Path dir = Path.of("target", "chaos", "sick-" + ProcessHandle.current().pid())
+                .toAbsolutePath();
+
+        List<Anomaly> anomalies = new SickRun(dir, SickOptions.fromProperties()).run();
+
+        assertThat(anomalies.stream().limit(30).map(Anomaly::toString))
+                .as("%d anomalies; the logs are in %s", anomalies.size(), dir)
+                .isEmpty();
+    }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.chaos;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+
+/** A fault of one machine that lasts until the others have taken over. Options name it in lower case with hyphens. */
+enum Sickness {
+    /** The process is stopped with SIGSTOP. */
+    SILENT,
+    /** The node's file system is frozen. */
+    HUNG_DISK,
+    /** Each sync takes 200 ms. Unless the node is the controller, it only follows. */
+    SLOW_DISK,
+    /** The node loses the other nodes, but keeps its clients. */
+    CUT_OFF,
+    /** The node and one other node cannot see each other. */
+    PARTIAL,
+    /** The packets of the other nodes do not reach the node. */
+    ONE_WAY,
+    /** The process is killed, and does not return. */
+    DEAD,
+    /** All processes are killed at once, and only the others return. */
+    KILL_ALL,
+    /** All machines lose their power and their unsynced data, and only the others return. */
+    POWER_CUT_ALL;
+
+    /** @param text names with commas between them, or {@code all} */
+    static List<Sickness> parse(String text) {
+        return text.equals("all")
+                ? List.of(values())
+                : Arrays.stream(text.split(",")).map(Sickness::named).toList();
+    }
+
+    private static Sickness named(String name) {
+        return Arrays.stream(values())
+                .filter(it -> it.toString().equals(name.strip()))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "--faults: there is no fault " + name + "; choose from " + List.of(values())));
+    }
+
+    /** Returns true if the node's {@code /readyz} may give this response while the fault lasts. */
+    boolean isReportedBy(String readiness) {
+        return switch (this) {
+            case HUNG_DISK, SLOW_DISK -> readiness.contains("disk");
+            case CUT_OFF, ONE_WAY -> readiness.contains("controller");
+            default -> true;
+        };
+    }
+
+    /** Returns true if the node's process responds to clients while the fault lasts. */
+    boolean leavesNodeRunning() {
+        return this != SILENT && this != DEAD && !hitsAllNodes();
+    }
+
+    boolean hitsAllNodes() {
+        return this == KILL_ALL || this == POWER_CUT_ALL;
+    }
+
+    @Override
+    public String toString() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+}
