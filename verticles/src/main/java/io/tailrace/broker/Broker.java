@@ -243,6 +243,9 @@ public final class Broker {
 
     /** Returns why the node is not ready. A stopping node of a shared address takes no new clients, since it would cut their relays. */
     private Optional<String> unready() {
+        if (core.metadata.detector().isWithdrawn()) {
+            return core.metadata.detector().problem();
+        }
         return stopping && !config.listeners().loadBalancer().shared().isEmpty()
                 ? Optional.of("this node is stopping")
                 : clusterPort.conflict();

@@ -163,7 +163,8 @@ final class BrokerApis {
                 connectionId -> {
                     connections.closed(connectionId);
                     shareSessions.connectionClosed(connectionId);
-                });
+                },
+                metadata::state);
     }
 
     private static List<KafkaApi<?>> access(boolean hasRules, NodeMetadata metadata, Authorizer authorizer) {

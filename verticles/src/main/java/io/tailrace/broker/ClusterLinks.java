@@ -25,6 +25,11 @@ public interface ClusterLinks {
         return rules.address().open(vertx, rules.timeoutMs(), rules.spool());
     }
 
+    /** Returns the age of a node's last heartbeat in the membership service, or Long.MAX_VALUE if it is no member. */
+    default long membershipSilenceMs(int nodeId) {
+        return Long.MAX_VALUE;
+    }
+
     /** Returns the context on which the event bus receives from other nodes; empty for a single node. */
     Optional<Context> bus();
 

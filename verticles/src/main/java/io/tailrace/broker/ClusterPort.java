@@ -129,6 +129,11 @@ final class ClusterPort implements ClusterLinks {
         return membership.flatMap(DirectMembership::bus);
     }
 
+    @Override
+    public long membershipSilenceMs(int nodeId) {
+        return membership.map(it -> it.silenceMs(nodeId)).orElse(Long.MAX_VALUE);
+    }
+
     /** Returns why this node is not ready, if another cluster serves at its configured addresses. */
     Optional<String> conflict() {
         return formation.flatMap(ClusterFormation::conflict);

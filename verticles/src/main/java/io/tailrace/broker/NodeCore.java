@@ -112,8 +112,7 @@ public final class NodeCore {
         this.config = config;
         this.links = links;
         this.directories = directories;
-        this.metadata = new NodeMetadata(
-                vertx, config, links, claimed, directories.ignoresCase(), restored, broken::tryComplete);
+        this.metadata = new NodeMetadata(vertx, config, links, claimed, directories, restored, broken::tryComplete);
         if (!directories.failures().isEmpty()) {
             metadata.logLost();
         }
@@ -327,9 +326,10 @@ public final class NodeCore {
                 backup.markers());
     }
 
-    /** Returns the problems of the logs and of the remote store, for the readiness check. */
+    /** Returns the problems of the node, its logs and the remote store, for the readiness check. */
     List<String> problems() {
         List<String> problems = new ArrayList<>(tiering.problems());
+        metadata.detector().problem().ifPresent(problems::addFirst);
         List<String> corrupt = logs.stream()
                 .flatMap(shard -> shard.corruptLogs().stream())
                 .map(Object::toString)

@@ -13,10 +13,13 @@ import io.tailrace.broker.config.TlsConfig;
 import io.tailrace.broker.controller.CleanShutdown;
 import io.tailrace.broker.controller.ControlPlane;
 import io.tailrace.broker.controller.ControllerClient;
+import io.tailrace.broker.controller.DiskProbe;
+import io.tailrace.broker.controller.FailureDetector;
 import io.tailrace.broker.controller.MetaProperties;
 import io.tailrace.broker.controller.NodeFeatures;
 import io.tailrace.broker.controller.PreviousRun;
 import io.tailrace.broker.peer.PeerAddress;
+import io.tailrace.broker.request.NodeState;
 import io.tailrace.cluster.config.BrokerKeys;
 import io.tailrace.cluster.config.ConfigSchema;
 import io.tailrace.cluster.config.KafkaConfigPolicy;
@@ -52,7 +55,7 @@ final class NodeMetadata {
     private static final long REGISTRATION_TIMEOUT_MS = 60_000;
     private static final long QUORUM_TIMEOUT_MS = 3_000;
 
-    /** A suspected node has the time of a heartbeat, and at most this much more for it to arrive. */
+    /** A suspected node has the time of a heartbeat, and this much more for it to arrive. */
     private static final long LATE_MS = 1_000;
 
     private final BrokerConfig config;
@@ -71,7 +74,7 @@ final class NodeMetadata {
             BrokerConfig config,
             ClusterLinks links,
             List<MetaProperties> claimed,
-            boolean ignoreCase,
+            LogDirectories directories,
             List<MetadataRecord> restored,
             Consumer<Throwable> broken) {
         this.config = config;
@@ -82,14 +85,18 @@ final class NodeMetadata {
         this.directory = claimed.get(0);
         this.directoryIds = claimed.stream().map(MetaProperties::directoryId).toList();
         this.log = links.metadataLog(directory);
+        List<Path> probed = Stream.concat(Stream.of(config.metadata().dir()), config.storage().dirs().stream())
+                .toList();
         this.plane = new ControlPlane(
                 vertx,
                 links.bus(),
-                controllerConfig(directory, ignoreCase, restored),
+                controllerConfig(directory, directories.ignoresCase(), restored),
                 config.cluster().heartbeatMs(),
                 config.cluster().voters(),
                 new KafkaConfigPolicy(keys, config.explicit()),
                 log,
+                new FailureDetector.Sources(
+                        new DiskProbe(vertx, directories.disk(), probed), links::membershipSilenceMs),
                 reason -> broken.accept(new IllegalStateException(reason)));
         links.onTrouble(plane::ended, plane::suspect);
     }
@@ -103,7 +110,18 @@ final class NodeMetadata {
     }
 
     Lease lease() {
-        return plane::inTouch;
+        return plane.detector();
+    }
+
+    NodeState state() {
+        if (detector().isWithdrawn()) {
+            return NodeState.STALLED;
+        }
+        return lease().isLost() ? NodeState.STALE : NodeState.SERVING;
+    }
+
+    FailureDetector detector() {
+        return plane.detector();
     }
 
     /** See {@link ControlPlane#silenceMs}. */
@@ -127,7 +145,7 @@ final class NodeMetadata {
     /** Opens the metadata log, and has this node let into it. */
     Future<?> start() {
         Future<Void> known = plane.start();
-        links.takePart(directory, log, plane::inTouch, plane::removed);
+        links.takePart(directory, log, plane::hasController, plane::removed);
         return known;
     }
 
@@ -247,11 +265,13 @@ final class NodeMetadata {
                         locked.directoryId(), ThreadLocalRandom.current().nextLong())),
                 new ControllerConfig.Liveness(
                         config.cluster().sessionTimeoutMs(),
-                        config.cluster().heartbeatMs()
-                                + Math.min(LATE_MS, config.cluster().heartbeatMs()),
+                        Math.min(
+                                config.cluster().sessionTimeoutMs(),
+                                config.cluster().heartbeatMs() + LATE_MS),
                         config.cluster().rebalance(),
                         config.cluster().rebalanceIntervalMs(),
-                        config.cluster().replacementMs()),
+                        config.cluster().replacementMs(),
+                        config.cluster().demotes()),
                 config.internalTopics(),
                 new ControllerConfig.Scaling(
                         config.cluster().moveDiskMaxPercent(), config.cluster().shutdownWaitMs()),

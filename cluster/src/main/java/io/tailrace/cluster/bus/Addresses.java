@@ -24,10 +24,11 @@ public final class Addresses {
     private static final String STREAMS = "streams.";
     private static final String TIERING = "tiering.";
     private static final String STORE = "store.";
+    private static final String PING = "ping.";
 
     /** The prefixes of all clustered addresses. The node id follows the prefix. */
     private static final List<String> CLUSTERED = List.of(
-            CONTROLLER, GATEWAY, PRESENCE, SIGNALS, AUDIENCE, SCHEMAS, BACKUP, REPLICAS, STREAMS, TIERING, STORE);
+            CONTROLLER, GATEWAY, PRESENCE, SIGNALS, AUDIENCE, SCHEMAS, BACKUP, REPLICAS, STREAMS, TIERING, STORE, PING);
 
     private Addresses() {}
 
@@ -135,6 +136,11 @@ public final class Addresses {
     /** Returns the cluster-wide address for controller requests, which the node serves while it is the controller. */
     public static String controller(int node) {
         return CONTROLLER + node;
+    }
+
+    /** Returns the clustered address at which a node answers pings. Earlier releases do not listen there. */
+    public static String ping(int node) {
+        return PING + node;
     }
 
     /** Returns all clustered addresses of a node. */

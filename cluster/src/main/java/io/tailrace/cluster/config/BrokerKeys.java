@@ -4,6 +4,7 @@ package io.tailrace.cluster.config;
 import io.tailrace.cluster.config.BrokerSynonym.Unit;
 import io.tailrace.cluster.controller.scaling.RackSpread;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
+import io.tailrace.cluster.metadata.Demotion;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +48,12 @@ public final class BrokerKeys {
                     null,
                     null,
                     "Set while the node runs with node.storage=none: it keeps no partitions.")
+            .define(
+                    Demotion.KEY,
+                    Type.STRING,
+                    null,
+                    null,
+                    "Set while the controller keeps the node from leading and out of the in-sync replicas: slow-disk or broken-link.")
             .define(
                     RackSpread.KEY,
                     Type.STRING,

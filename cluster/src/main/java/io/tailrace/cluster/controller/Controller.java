@@ -10,6 +10,7 @@ import io.tailrace.cluster.controller.ControllerEvent.AppendFailed;
 import io.tailrace.cluster.controller.ControllerEvent.Committed;
 import io.tailrace.cluster.controller.ControllerEvent.Ended;
 import io.tailrace.cluster.controller.ControllerEvent.LeadershipChanged;
+import io.tailrace.cluster.controller.ControllerEvent.Missed;
 import io.tailrace.cluster.controller.ControllerEvent.Restored;
 import io.tailrace.cluster.controller.ControllerEvent.Submitted;
 import io.tailrace.cluster.controller.ControllerEvent.Suspected;
@@ -107,6 +108,13 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
                     decisions.ended(it.nodeId(), nowMs);
                     ticked(nowMs, effects);
                 }
+                case Missed it -> {
+                    if (state == State.LEADING
+                            && it.report().term() == term
+                            && decisions.missed(it.report(), drafted, nowMs)) {
+                        ticked(nowMs, effects);
+                    }
+                }
                 case LeadershipChanged it -> leadershipChanged(it, nowMs, effects);
                 case Committed it -> committed(it, effects);
                 case Restored it -> restored(it, effects);
@@ -177,7 +185,7 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
             state = State.LEADING;
             term = it.term();
             discardDraft();
-            decisions.begin(committed, nowMs);
+            decisions.begin(committed, term, nowMs);
             if (predecessor != NO_NODE) {
                 // Shorten the previous leader's session, because it may have lost the election by hanging.
                 decisions.suspect(predecessor, nowMs);

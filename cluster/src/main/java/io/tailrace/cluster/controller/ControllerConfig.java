@@ -116,9 +116,25 @@ public record ControllerConfig(
      * @param rebalanceIntervalMs {@code leader.imbalance.check.interval.seconds}
      * @param replacementMs {@code node.replacement.ms}: the replicas of a node that is down for so long are moved to
      *     other nodes; 0 for never
+     * @param demotes {@code node.demotion.enable}
      */
     public record Liveness(
-            long sessionTimeoutMs, long suspicionMs, boolean rebalance, long rebalanceIntervalMs, long replacementMs) {
+            long sessionTimeoutMs,
+            long suspicionMs,
+            boolean rebalance,
+            long rebalanceIntervalMs,
+            long replacementMs,
+            boolean demotes) {
+
+        /** Creates settings with which sick nodes are demoted. */
+        public Liveness(
+                long sessionTimeoutMs,
+                long suspicionMs,
+                boolean rebalance,
+                long rebalanceIntervalMs,
+                long replacementMs) {
+            this(sessionTimeoutMs, suspicionMs, rebalance, rebalanceIntervalMs, replacementMs, true);
+        }
 
         /** Creates settings with which the replicas of a failed node are never moved to other nodes automatically. */
         public Liveness(long sessionTimeoutMs, long suspicionMs, boolean rebalance, long rebalanceIntervalMs) {

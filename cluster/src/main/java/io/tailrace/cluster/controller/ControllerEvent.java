@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.controller;
 
+import io.tailrace.cluster.liveness.VoterReports;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.LogPosition;
 import java.util.Set;
@@ -37,6 +38,9 @@ public sealed interface ControllerEvent {
      * controller shortens the node's session timeout, but does not fence it yet.
      */
     record Suspected(int nodeId) implements ControllerEvent {}
+
+    /** A majority of the voters reports that a node's lease has ended. Repeated while that lasts. */
+    record Missed(VoterReports.Missing report) implements ControllerEvent {}
 
     /**
      * A node's host refuses connections to the node's cluster ports: its process has ended, or a firewall blocks them.

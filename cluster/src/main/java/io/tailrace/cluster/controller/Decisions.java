@@ -10,6 +10,7 @@ import io.tailrace.cluster.controller.scaling.ScalingStates;
 import io.tailrace.cluster.controller.scaling.SlowCopies;
 import io.tailrace.cluster.controller.scaling.StoppingNodes;
 import io.tailrace.cluster.controller.scaling.WantedReplicas;
+import io.tailrace.cluster.liveness.VoterReports;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ConfigTarget;
@@ -40,6 +41,7 @@ import io.tailrace.cluster.metadata.ControllerRequest.UnregisterBroker;
 import io.tailrace.cluster.metadata.ControllerRequest.UpdateFeatures;
 import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.MetadataRecord.FeatureChanged;
+import io.tailrace.cluster.metadata.NodeHealth;
 import io.tailrace.cluster.metadata.NodeLoad;
 import io.tailrace.cluster.metadata.Outcome;
 import java.util.List;
@@ -70,6 +72,8 @@ final class Decisions {
     private final ReplicaMoves replicas;
     private final MoveMeter meter;
     private final StoppingNodes stopping;
+    private final Demotions demotions;
+    private long term;
 
     Decisions(ControllerConfig config, ConfigPolicy policy) {
         features = new FeatureChanges(config);
@@ -87,7 +91,8 @@ final class Decisions {
         slowCopies = new SlowCopies(loads);
         meter = new MoveMeter(index, loads);
         stopping = new StoppingNodes(config, moves, index, reassignments, loads);
-        heartbeats = new NodeHeartbeats(config, sessions, moves, stopping, new HotLeaders(config, loads));
+        demotions = new Demotions(config.liveness().demotes(), moves, stopping);
+        heartbeats = new NodeHeartbeats(config, sessions, moves, stopping, demotions, new HotLeaders(config, loads));
         scaling = new ScalingStates(config, sessions, index, reassignments);
         brokers = new BrokerChanges(config, sessions, moves, heartbeats, scaling);
         failures = new ReplicaFailures(electionConfig);
@@ -105,7 +110,9 @@ final class Decisions {
     }
 
     /** Called when this node becomes the controller. */
-    void begin(ClusterImage image, long nowMs) {
+    void begin(ClusterImage image, long newTerm, long nowMs) {
+        term = newTerm;
+        demotions.begin();
         sessions.begin(image.brokers().values(), nowMs);
         loads.begin(image);
         stopping.begin();
@@ -120,6 +127,20 @@ final class Decisions {
         sessions.ended(node, nowMs);
     }
 
+    /** Returns true if the report has ended the session of a node that is not fenced yet. */
+    boolean missed(VoterReports.Missing report, ClusterImage image, long nowMs) {
+        return grantsLeases(image)
+                && BrokerChanges.staleness(report.nodeId(), report.brokerEpoch(), image)
+                        .isEmpty()
+                && sessions.missed(report.nodeId(), report.askedMs(), nowMs)
+                && !BrokerChanges.registered(report.nodeId(), image).fenced();
+    }
+
+    /** Returns false while a node runs a release without pings. Leases then rest on heartbeats alone. */
+    private boolean grantsLeases(ClusterImage image) {
+        return features.isNotRuledOut(NodeHealth.FEATURE, image);
+    }
+
     void voters(Set<Integer> nodes) {
         stopping.voters(nodes);
     }
@@ -128,6 +149,7 @@ final class Decisions {
     void tick(long nowMs, Draft draft) {
         moves.keepUp(draft.image());
         heartbeats.tick(nowMs, draft);
+        demotions.tick(grantsLeases(draft.image()), nowMs, draft);
         scaling.tick(nowMs, draft);
         internalTopics.proceed(draft);
         replicas.proceed(draft);
@@ -203,10 +225,13 @@ final class Decisions {
                 moves.arrived(request.nodeId(), draft); // partitions may have waited to learn whether it runs
             }
             features.heard(request.nodeId(), request.features(), draft);
+            request.health().ifPresent(health -> demotions.heard(request.nodeId(), health));
+            HeartbeatTaken taken = it.withLeaseTerm(grantsLeases(draft.image()) ? term : 0);
             if (request.load().isPresent()) {
-                return onHeartbeat(request.nodeId(), request.load().get(), it, nowMs, draft);
+                return onHeartbeat(request.nodeId(), request.load().get(), taken, nowMs, draft);
             }
             loads.heardWithoutLoad(request.nodeId());
+            return taken;
         }
         return reply;
     }
@@ -224,7 +249,8 @@ final class Decisions {
                 reply.shouldShutDown(),
                 !isKnown,
                 meter.progress(),
-                slowCopies.of(node, load, draft.image(), nowMs));
+                slowCopies.of(node, load, draft.image(), nowMs),
+                reply.leaseTerm());
     }
 
     private void forget(int node) {

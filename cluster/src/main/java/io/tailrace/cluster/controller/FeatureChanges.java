@@ -125,6 +125,13 @@ final class FeatureChanges {
         return update.level() > now ? checkNodes(update, image) : Outcome.ok();
     }
 
+    /** Returns true unless a registered node has reported that it lacks a feature. */
+    boolean isNotRuledOut(String feature, ClusterImage image) {
+        return known.entrySet().stream()
+                .noneMatch(it ->
+                        !it.getValue().containsKey(feature) && image.brokers().containsKey(it.getKey()));
+    }
+
     /** Checks that every node supports level 1 of a feature. */
     Outcome checkNodes(String feature, ClusterImage image) {
         return checkNodes(new FeatureUpdate(feature, (short) 1, Downgrade.NOT_ALLOWED), image);

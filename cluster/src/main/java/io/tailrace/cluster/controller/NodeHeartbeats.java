@@ -38,6 +38,7 @@ final class NodeHeartbeats {
     private final Sessions sessions;
     private final NodeMoves moves;
     private final StoppingNodes stopping;
+    private final Demotions demotions;
     private final HotLeaders hotLeaders;
     private long rebalancedMs = Long.MIN_VALUE;
 
@@ -46,11 +47,13 @@ final class NodeHeartbeats {
             Sessions sessions,
             NodeMoves moves,
             StoppingNodes stopping,
+            Demotions demotions,
             HotLeaders hotLeaders) {
         this.config = config;
         this.sessions = sessions;
         this.moves = moves;
         this.stopping = stopping;
+        this.demotions = demotions;
         this.hotLeaders = hotLeaders;
     }
 
@@ -77,12 +80,22 @@ final class NodeHeartbeats {
             if (!broker.fenced()) {
                 fence(broker, draft);
             }
-        } else if (broker.fenced() && caughtUp) {
+        } else if (broker.fenced() && caughtUp && !isHalfConnected(request, nowMs)) {
             unfence(broker, draft);
         }
         boolean fenced =
                 BrokerChanges.registered(request.nodeId(), draft.image()).fenced();
         return new HeartbeatTaken(Outcome.ok(), caughtUp, fenced, shouldShutDown);
+    }
+
+    /**
+     * Returns true if a node's heartbeats arrive, but it cannot reach most voters or gets no messages from the
+     * controller. It would be fenced again within seconds. Nodes of earlier releases answer no pings.
+     */
+    private boolean isHalfConnected(BrokerHeartbeat request, long nowMs) {
+        return request.health().isPresent()
+                && (sessions.isMissed(request.nodeId(), nowMs)
+                        || demotions.isUnreachable(config.nodeId(), request.nodeId()));
     }
 
     /** Advances a node's controlled shutdown. Returns true if it may stop now. */
@@ -143,6 +156,7 @@ final class NodeHeartbeats {
             rebalancedMs = nowMs;
         }
         if (config.liveness().rebalance()
+                && Demotions.demoted(draft.image()).isEmpty()
                 && nowMs - rebalancedMs >= config.liveness().rebalanceIntervalMs()) {
             rebalancedMs = nowMs;
             moves.rebalance(draft);

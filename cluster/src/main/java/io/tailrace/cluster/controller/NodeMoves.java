@@ -3,6 +3,7 @@ package io.tailrace.cluster.controller;
 
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigPolicy;
+import io.tailrace.cluster.metadata.Demotion;
 import io.tailrace.cluster.metadata.MetadataRecord.PartitionChanged;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -111,6 +112,23 @@ public final class NodeMoves {
                 byIntact.getOrDefault(false, List.of()),
                 draft,
                 (partition, rules) -> Leadership.without(partition, node, true, rules));
+    }
+
+    /** Takes a running node out of the ISRs that can spare it, and moves its other leaderships where that is possible. */
+    void demote(int node, Draft draft) {
+        change(index.on(node, draft.image()), draft, (partition, rules) -> {
+            if (partition.isr().contains(node) && Demotion.canSpare(partition, node, rules.minInSync())) {
+                return Leadership.without(partition, node, false, rules);
+            }
+            return partition.leader() != node
+                    ? Optional.empty()
+                    : rules.racks().sorted(partition.replicas()).stream()
+                            .filter(it -> it != node
+                                    && partition.isr().contains(it)
+                                    && rules.active().test(it))
+                            .findFirst()
+                            .map(it -> partition.withLeader(it).after(partition));
+        });
     }
 
     /** Elects leaders for the leaderless partitions of a node that has become active again. */

@@ -2,6 +2,8 @@
 package io.tailrace.cluster.controller;
 
 import io.tailrace.cluster.controller.ControllerConfig.Liveness;
+import io.tailrace.cluster.liveness.LeaseGrants;
+import io.tailrace.cluster.liveness.Ping;
 import io.tailrace.cluster.metadata.BrokerImage;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -14,10 +16,11 @@ import java.util.Set;
  * Tracks the heartbeats of all nodes, so that the controller can fence a node whose session expires. This state is not
  * in the metadata log, so a new controller starts a new session for every node.
  *
- * <p>A session normally expires after {@code broker.session.timeout.ms} without a heartbeat. Two signals make it expire
- * earlier. If the cluster's membership service, a separate failure detector, reports the node as lost, the node is
- * <em>suspected</em> and gets a shorter timeout until its next heartbeat. If the node's host refuses connections, the
- * process has <em>ended</em>, and the session expires at once.
+ * <p>A session normally expires after {@code broker.session.timeout.ms} without a heartbeat. Three signals make it
+ * expire earlier. If the metadata log or the cluster's membership service cannot reach the node, it is
+ * <em>suspected</em> and gets a shorter timeout until its next heartbeat. If a majority of the voters <em>misses</em>
+ * it, its lease has ended, and the session expires at once. So it does if the node's host refuses connections, because
+ * the process has <em>ended</em>.
  *
  * <p>A long pause of the controller itself (garbage collection, a suspended machine) renews all sessions, because
  * heartbeats may be waiting unread.
@@ -35,7 +38,7 @@ public final class Sessions {
      * The time within which a node must send its first heartbeat to a new controller, if the failure detector has
      * reported that node as lost. Healthy nodes send it at once, or within a second in earlier releases.
      */
-    private static final long FIRST_HEARTBEAT_TIMEOUT_MS = 2_000;
+    private static final long FIRST_HEARTBEAT_TIMEOUT_MS = LeaseGrants.MAX_LEASE_MS;
 
     /**
      * The minimum time between the failure detector's report of a lost node and the expiry of its session. A heartbeat
@@ -66,6 +69,9 @@ public final class Sessions {
 
     /** Nodes whose expired session the controller has already handled. */
     private final Set<Integer> expired = new HashSet<>();
+
+    /** The time at which a majority of the voters last reported each node as missing. */
+    private final Map<Integer, Long> missedMs = new HashMap<>();
 
     private long checkedMs;
 
@@ -117,6 +123,7 @@ public final class Sessions {
         sessions.remove(node);
         ended.remove(node);
         firewalled.remove(node);
+        missedMs.remove(node);
         heard(node, -1, nowMs);
     }
 
@@ -144,6 +151,7 @@ public final class Sessions {
 
     void forget(int node) {
         expired.remove(node);
+        missedMs.remove(node);
         sessions.remove(node);
     }
 
@@ -167,6 +175,26 @@ public final class Sessions {
         suspectedMs.put(node, nowMs);
         ended.add(node);
         sessions.computeIfPresent(node, (id, it) -> it.until(nowMs));
+    }
+
+    /**
+     * Expires the session of a node that a majority of the voters misses. Returns false if the node has sent a
+     * heartbeat since they were asked, because that may have renewed its lease.
+     */
+    boolean missed(int node, long askedMs, long nowMs) {
+        missedMs.put(node, nowMs);
+        Session session = sessions.get(node);
+        if (session == null || (wasHeard(node) && session.heardMs() >= askedMs)) {
+            return false;
+        }
+        sessions.put(node, session.until(nowMs));
+        return true;
+    }
+
+    /** Returns true if a majority of the voters has missed the node in one of the last two rounds of pings. */
+    boolean isMissed(int node, long nowMs) {
+        Long reportedMs = missedMs.get(node);
+        return reportedMs != null && nowMs - reportedMs < 2 * Ping.INTERVAL_MS;
     }
 
     /**

@@ -92,6 +92,7 @@ public sealed interface ControllerReply {
      *     runs a release that does not report it
      * @param slowCopies the partitions that are being moved to this node, and that it copies more slowly than producers
      *     write
+     * @param leaseTerm the controller's term; 0 if the cluster has a node of a release that grants no leases
      */
     record HeartbeatTaken(
             Outcome outcome,
@@ -100,12 +101,17 @@ public sealed interface ControllerReply {
             boolean shouldShutDown,
             boolean wantsLoad,
             Optional<MoveProgress> moves,
-            List<TopicPartition> slowCopies)
+            List<TopicPartition> slowCopies,
+            long leaseTerm)
             implements ControllerReply {
 
         /** Creates a reply that neither asks for a full disk usage report nor reports the progress of replica moves. */
         public HeartbeatTaken(Outcome outcome, boolean caughtUp, boolean fenced, boolean shouldShutDown) {
-            this(outcome, caughtUp, fenced, shouldShutDown, false, Optional.empty(), List.of());
+            this(outcome, caughtUp, fenced, shouldShutDown, false, Optional.empty(), List.of(), 0);
+        }
+
+        public HeartbeatTaken withLeaseTerm(long term) {
+            return new HeartbeatTaken(outcome, caughtUp, fenced, shouldShutDown, wantsLoad, moves, slowCopies, term);
         }
     }
 

@@ -223,6 +223,7 @@ public sealed interface ControllerRequest {
      * @param features the feature levels that the node supports. They are repeated in each heartbeat, so that a new
      *     controller learns them
      * @param load the node's disk usage; empty if the node runs a release that does not report it
+     * @param health empty if the node runs a release that does not report it
      */
     record BrokerHeartbeat(
             int nodeId,
@@ -231,8 +232,21 @@ public sealed interface ControllerRequest {
             boolean wantFence,
             boolean wantShutdown,
             Map<String, Short> features,
-            Optional<NodeLoad> load)
+            Optional<NodeLoad> load,
+            Optional<NodeHealth> health)
             implements ControllerRequest {
+
+        /** Creates a heartbeat without a report of the node's health. */
+        public BrokerHeartbeat(
+                int nodeId,
+                long brokerEpoch,
+                long imageVersion,
+                boolean wantFence,
+                boolean wantShutdown,
+                Map<String, Short> features,
+                Optional<NodeLoad> load) {
+            this(nodeId, brokerEpoch, imageVersion, wantFence, wantShutdown, features, load, Optional.empty());
+        }
 
         /** Creates a heartbeat without a report of the node's load. */
         public BrokerHeartbeat(

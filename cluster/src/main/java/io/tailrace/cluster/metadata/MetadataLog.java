@@ -2,6 +2,7 @@
 package io.tailrace.cluster.metadata;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -34,6 +35,22 @@ public interface MetadataLog extends AutoCloseable {
      * does not lead, or could not step down in time.
      */
     CompletionStage<Void> resign();
+
+    /**
+     * Starts an election without waiting for the election timeout, if this node is a voter and still follows that
+     * leader. Call this when a majority of the voters misses the leader. Thread-safe and non-blocking.
+     */
+    void replaceLeader(int nodeId);
+
+    /** Returns this node's current term. Cheaper than {@link #describe}. */
+    default long term() {
+        return describe().term();
+    }
+
+    /** Returns the ids of the voters in ascending order. Cheaper than {@link #describe}. */
+    default List<Integer> voterIds() {
+        return describe().voterIds();
+    }
 
     /** Returns this node's view of the voters and observers. Thread-safe and non-blocking. */
     QuorumView describe();

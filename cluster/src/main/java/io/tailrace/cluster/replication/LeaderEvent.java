@@ -51,6 +51,12 @@ public sealed interface LeaderEvent<T> {
     /** A mirrored log was truncated or emptied to match its source, and now ends at this offset. */
     record Realigned<T>(long logEndOffset) implements LeaderEvent<T> {}
 
+    /** The node's lease has begun or ended. A new machine assumes that it is held. */
+    record LeaseChanged<T>(boolean isHeld) implements LeaderEvent<T> {}
+
+    /** An append still waits although the node has lost its lease, so its producer should look for another leader. */
+    record Abandoned<T>(T ticket) implements LeaderEvent<T> {}
+
     /** An append has timed out. */
     record Expired<T>(T ticket) implements LeaderEvent<T> {}
 

@@ -24,6 +24,10 @@ import org.jspecify.annotations.Nullable;
  * acks=all when the high watermark has passed it. Durable means synced, unless the topic opted out
  * ({@code flush.messages}).
  *
+ * <p><b>Without the node's lease</b>, another node may lead already, so acks=1 waits for the high watermark too. If an
+ * append then waits in vain, this leader is <em>cut off</em>. It rejects all appends until the lease returns or the high
+ * watermark rises, so that retries do not fill its log with duplicates.
+ *
  * <p><b>The high watermark</b> is the lowest durable end among the in-sync replicas, including proposed ones
  * ({@link InSyncReplicas}). It also waits for a caught-up follower that is about to join, which a fast producer would
  * otherwise keep out for ever. Below {@code min.insync.replicas} it stands still (KIP-966). It never falls while this
@@ -87,6 +91,9 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
      */
     private boolean proposalLost;
 
+    private boolean hasLease = true;
+    private boolean isCutOff;
+
     private long epochStartOffset;
     private long durableEndOffset;
 
@@ -145,6 +152,21 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     public boolean hasParked(int followerId) {
         FollowerProgress follower = followers.get(followerId);
         return follower != null && follower.isParked();
+    }
+
+    /** Returns the state of the lease as of the last {@link LeaderEvent.LeaseChanged}. */
+    public boolean hasLease() {
+        return hasLease;
+    }
+
+    /** Returns true if this node leads, and does not reject appends for being cut off. */
+    boolean takesAppends() {
+        return leading && !isCutOff;
+    }
+
+    /** Returns true if the node is in the ISR, or may join it once it has caught up. */
+    boolean mayBeInSync(int node) {
+        return replicas.brokerEpochs().containsKey(node);
     }
 
     public boolean hasFollowers() {
@@ -227,7 +249,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
                     : "a former leader has followers or waiting appends";
             return true;
         }
-        assert awaitingDisk.allEndAbove(durableEndOffset) : "a durable append still waits";
+        assert awaitingDisk.allEndAbove(acksOneOffset()) : "a durable append still waits";
         assert awaitingReplicas.allEndAbove(committed) : "a committed append still waits";
         assert inSync.isPending() || !(proposalUnsent || proposalLost) : "no ISR change is pending, but one is retried";
         for (int node : replicas.replicas()) {
@@ -256,13 +278,15 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             case LeaderEvent.Ticked<T> ticked -> onTicked(ticked.logEndOffset(), nowMs);
             case LeaderEvent.Resigned<T> resigned -> onResigned(resigned);
             case LeaderEvent.WriteFailed<T> failed -> onWriteFailed(failed);
-            case LeaderEvent.Expired<T> expired -> onExpired(expired);
+            case LeaderEvent.Expired<T> expired -> refuseWaiting(expired.ticket(), Errors.REQUEST_TIMED_OUT);
+            case LeaderEvent.LeaseChanged<T> changed -> onLeaseChanged(changed.isHeld());
+            case LeaderEvent.Abandoned<T> abandoned -> onAbandoned(abandoned.ticket());
             case LeaderEvent.Realigned<T> realigned -> onRealigned(realigned.logEndOffset(), nowMs);
         };
     }
 
     private List<LeaderEffect<T>> onAppendRequested(LeaderEvent.AppendRequested<T> request) {
-        Errors error = check(request.leaderEpoch());
+        Errors error = isCutOff ? Errors.NOT_LEADER_OR_FOLLOWER : check(request.leaderEpoch());
         if (error == Errors.NONE && request.acks() == ACKS_ALL && inSync.isBelow(replicas.minInSyncReplicas())) {
             error = Errors.NOT_ENOUGH_REPLICAS;
         }
@@ -274,7 +298,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
 
     private List<LeaderEffect<T>> onStaged(LeaderEvent.Staged<T> staged) {
         boolean all = staged.acks() == ACKS_ALL;
-        boolean counts = staged.endOffset() <= (all ? highWatermark.offset() : durableEndOffset);
+        boolean counts = staged.endOffset() <= (all ? highWatermark.offset() : acksOneOffset());
         if (staged.acks() == 0 || counts) {
             return List.of(new LeaderEffect.Acknowledge<>(staged.ticket()));
         }
@@ -290,7 +314,34 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         List<LeaderEffect<T>> effects = new ArrayList<>();
         advance(effects, nowMs);
         proposeNoneLate(effects);
-        awaitingDisk.passed(durableEndOffset, ticket -> effects.add(new LeaderEffect.Acknowledge<>(ticket)));
+        acknowledgeAcksOne(effects);
+        return effects;
+    }
+
+    /** Returns the offset up to which appends with acks=1 count. */
+    private long acksOneOffset() {
+        return hasLease ? durableEndOffset : Math.min(durableEndOffset, highWatermark.offset());
+    }
+
+    private void acknowledgeAcksOne(List<LeaderEffect<T>> effects) {
+        awaitingDisk.passed(acksOneOffset(), ticket -> effects.add(new LeaderEffect.Acknowledge<>(ticket)));
+    }
+
+    private List<LeaderEffect<T>> onLeaseChanged(boolean isHeld) {
+        hasLease = isHeld;
+        isCutOff &= !isHeld;
+        List<LeaderEffect<T>> effects = new ArrayList<>(0);
+        acknowledgeAcksOne(effects);
+        return effects;
+    }
+
+    /** A sole replica cannot be replaced, so its appends only wait for the disk. */
+    private List<LeaderEffect<T>> onAbandoned(T ticket) {
+        if (hasLease || followers.isEmpty()) {
+            return List.of();
+        }
+        List<LeaderEffect<T>> effects = refuseWaiting(ticket, Errors.NOT_LEADER_OR_FOLLOWER);
+        isCutOff |= !effects.isEmpty();
         return effects;
     }
 
@@ -304,6 +355,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             refuseAll(effects, Errors.NOT_LEADER_OR_FOLLOWER);
         }
         leading = true;
+        isCutOff = false;
         epochStartOffset = elected.logEndOffset();
         durableEndOffset = elected.durableEndOffset();
         followers = new TreeMap<>(); // progress from other epochs does not count
@@ -547,9 +599,9 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         return effects;
     }
 
-    private List<LeaderEffect<T>> onExpired(LeaderEvent.Expired<T> expired) {
-        boolean waited = awaitingReplicas.remove(expired.ticket()) || awaitingDisk.remove(expired.ticket());
-        return waited ? List.of(new LeaderEffect.Refuse<>(expired.ticket(), Errors.REQUEST_TIMED_OUT)) : List.of();
+    private List<LeaderEffect<T>> refuseWaiting(T ticket, Errors error) {
+        boolean waited = awaitingReplicas.remove(ticket) || awaitingDisk.remove(ticket);
+        return waited ? List.of(new LeaderEffect.Refuse<>(ticket, error)) : List.of();
     }
 
     private void advance(List<LeaderEffect<T>> effects, long nowMs) {
@@ -566,6 +618,10 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         }
         if (highWatermark.advanceTo(committed)) {
             effects.add(new LeaderEffect.AdvanceHighWatermark<>(committed));
+            isCutOff = false;
+            if (!hasLease) {
+                acknowledgeAcksOne(effects);
+            }
         }
         awaitingReplicas.passed(highWatermark.offset(), ticket -> effects.add(new LeaderEffect.Acknowledge<>(ticket)));
     }

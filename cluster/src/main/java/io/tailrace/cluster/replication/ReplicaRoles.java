@@ -4,6 +4,7 @@ package io.tailrace.cluster.replication;
 import io.tailrace.cluster.machine.Machine;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.Demotion;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicDifference;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -485,8 +486,23 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
                 partition.replicas(),
                 partition.isr(),
                 effectiveMinIsr,
-                brokerEpochs.computeIfAbsent(partition.replicas(), this::brokerEpochs),
+                eligibleEpochs(partition, effectiveMinIsr),
                 partition.late().stream().filter(partition.isr()::contains).toList());
+    }
+
+    /** Returns the broker epochs of the replicas that may be in the ISR. A demoted node may only if it is needed. */
+    private Map<Integer, Long> eligibleEpochs(PartitionImage partition, int minInSync) {
+        Map<Integer, Long> active = brokerEpochs.computeIfAbsent(partition.replicas(), this::brokerEpochs);
+        for (int node : partition.replicas()) {
+            if (!partition.isr().contains(node)
+                    && Demotion.of(node, image).isPresent()
+                    && Demotion.canSpare(partition, node, minInSync)) {
+                Map<Integer, Long> others = new HashMap<>(active);
+                others.remove(node);
+                return others;
+            }
+        }
+        return active;
     }
 
     private Map<Integer, Long> brokerEpochs(List<Integer> replicas) {

@@ -114,7 +114,7 @@ public final class ReplicaWindows {
      * @param maxUsage the fraction of each window's limit that the request may use
      */
     public @Nullable ReplicaWindow blocker(LeaderReplica<?> partition, double maxUsage, long nowMs) {
-        if (!partition.isLeading()) {
+        if (!partition.takesAppends()) {
             return null;
         }
         ReplicaWindow fullest = local;
@@ -128,7 +128,9 @@ public final class ReplicaWindows {
             }
             if (partition.isInSync(node)) {
                 fullest = window.usage() > fullest.usage() ? window : fullest;
-            } else if (nowMs < saturatedUntilMs && window.isLosingGround(nowMs - maxLagMs)) {
+            } else if (nowMs < saturatedUntilMs
+                    && partition.mayBeInSync(node)
+                    && window.isLosingGround(nowMs - maxLagMs)) {
                 behind = window;
             }
         }

@@ -360,6 +360,15 @@ final class SimQuorum {
         }
 
         @Override
+        public void replaceLeader(int nodeId) {
+            scheduler.afterNanos(4 * network.latencyNanos(), () -> {
+                if (leader != null && leader.id == nodeId && member.votes && hasMajority(this)) {
+                    elect(leader);
+                }
+            });
+        }
+
+        @Override
         public QuorumView describe() {
             Map<Boolean, List<QuorumView.Member>> byVote = Map.of(true, new ArrayList<>(), false, new ArrayList<>());
             members.forEach((nodeId, it) -> byVote.get(it.votes)

@@ -32,6 +32,7 @@ import java.util.Set;
  * @param voters the number of voters of the metadata log; further nodes are observers
  * @param replicaLagMaxMs the time after which a lagging follower leaves the ISR
  * @param replacementMs the time after which an absent node's replicas are replaced; 0 for never
+ * @param demotes whether a node with a slow disk or a broken link loses its leaderships and leaves the ISRs
  * @param shutdownMs how long a clean shutdown waits to hand over leadership; 0 to skip that
  * @param shutdownWaitMs how much longer it waits while the cluster still depends on this node
  * @param moveBytesPerSecond the rate limit for replicas that move to this node; 0 for no limit
@@ -53,6 +54,7 @@ public record ClusterConfig(
         boolean rebalance,
         long rebalanceIntervalMs,
         long replacementMs,
+        boolean demotes,
         long shutdownMs,
         long shutdownWaitMs,
         long moveBytesPerSecond,
@@ -110,8 +112,8 @@ public record ClusterConfig(
             2_000,
             10,
             "milliseconds",
-            "How often a node sends a heartbeat to the controller. The controller notices an ended process at once, and a"
-                    + " hung one when its own messages get no response.");
+            "How often a node sends a heartbeat to the controller. An ended process is noticed at once. A silent node is"
+                    + " replaced after half of this time, but at least a second; on busy machines, after this time plus a second.");
     static final Key<Long> SESSION = Key.number(
             "broker.session.timeout.ms",
             6_000,
@@ -141,6 +143,12 @@ public record ClusterConfig(
             "milliseconds; 0 for never",
             "How long a node may be away before other nodes replace its replicas. Nothing is replaced while half of the"
                     + " nodes are away.");
+    static final Key<Boolean> DEMOTION = Key.flag(
+            "node.demotion.enable",
+            true,
+            "Whether a node loses its leaderships and leaves the in-sync replicas while its disk is far slower than the"
+                    + " others, or while it cannot reach another node. At least two replicas, and min.insync.replicas, stay in sync. Use the"
+                    + " same value on all nodes.");
     static final Key<Boolean> CONTROLLED_SHUTDOWN = Key.flag(
             "controlled.shutdown.enable",
             true,
@@ -185,6 +193,7 @@ public record ClusterConfig(
             REBALANCE,
             REBALANCE_INTERVAL,
             REPLACEMENT,
+            DEMOTION,
             CONTROLLED_SHUTDOWN,
             SHUTDOWN_WAIT,
             MOVE_RATE,
@@ -291,6 +300,7 @@ public record ClusterConfig(
                 settings.get(REBALANCE),
                 settings.get(REBALANCE_INTERVAL) * 1_000,
                 settings.get(REPLACEMENT),
+                settings.get(DEMOTION),
                 settings.get(CONTROLLED_SHUTDOWN) ? SHUTDOWN_MS : 0,
                 settings.get(SHUTDOWN_WAIT),
                 settings.get(MOVE_RATE),

@@ -66,6 +66,7 @@ public final class ControlPlane {
     private final Uuid incarnationId;
     private final MetadataPublisher images = new MetadataPublisher();
     private final ControllerVerticle verticle;
+    private final FailureDetector detector;
     private final ControllerClient client;
     private final MetadataLog log;
     private final ConfigPolicy policy;
@@ -95,6 +96,7 @@ public final class ControlPlane {
             int votersMost,
             ConfigPolicy policy,
             MetadataLog log,
+            FailureDetector.Sources evidence,
             Consumer<String> nodeFailure) {
         this.vertx = vertx;
         this.heartbeatMs = heartbeatMs;
@@ -107,13 +109,17 @@ public final class ControlPlane {
                 NodeChannel.withCodec(vertx, images, Addresses::controller, ControllerCall.class, ControllerCall.CODEC);
         this.verticle = new ControllerVerticle(bus, channel, this.config, policy, log, votersMost, images, nodeFailure);
         this.client = new BusControllerClient(vertx, channel, config.nodeId(), images);
-        images.voters(() -> log.describe().voterIds());
+        this.detector = new FailureDetector(vertx, this.config, heartbeatMs, images, log, evidence, verticle);
+        images.voters(log::voterIds);
     }
 
     /** Opens the metadata log and waits until some node leads it. Fails if the log cannot be opened, or belongs to another cluster. */
     public Future<Void> start() {
         return vertx.deployVerticle(verticle)
-                .onSuccess(id -> deploymentId = id)
+                .onSuccess(id -> {
+                    deploymentId = id;
+                    detector.serve();
+                })
                 .compose(id -> verticle.controllerKnown());
     }
 
@@ -152,7 +158,9 @@ public final class ControlPlane {
                     nodeFailure);
             load.ifPresent(beating::reporting);
             heartbeat = beating;
+            beating.renewing(detector);
             beating.start();
+            detector.start(beating);
             return untilActive(epoch)
                     .timeout(deadline.remainingMs(), TimeUnit.MILLISECONDS)
                     .recover(failure -> Future.failedFuture(
@@ -212,7 +220,7 @@ public final class ControlPlane {
         return new ShutdownWait(
                         config.nodeId(),
                         timeoutMs,
-                        this::inTouch,
+                        this::hasController,
                         this::hasMajorityEnded,
                         max -> NodeMoves.needing(config.nodeId(), images.image(), policy, max))
                 .await(vertx, beating.leave());
@@ -235,46 +243,20 @@ public final class ControlPlane {
         return beating == null ? -1 : beating.brokerEpoch();
     }
 
-    /**
-     * Returns true if this node can trust its view of which partitions it leads, because the controller has accepted a
-     * heartbeat too recently to have fenced it. If this node is the controller, it must also be in contact with a
-     * majority of voters, because it accepts its own heartbeats even when it is cut off. Always true for a single node.
-     * Thread-safe.
-     */
-    public boolean inTouch() {
-        ClusterImage image = images.image();
-        Heartbeat beating = heartbeat;
-        return image.brokers().size() <= 1
-                || beating != null
-                        && beating.silentMs() < config.liveness().suspicionMs()
-                        && (image.controllerId() != config.nodeId() || hearsMajority());
+    /** Returns the keeper of this node's lease. */
+    public FailureDetector detector() {
+        return detector;
     }
 
-    /**
-     * Returns true if this node is {@linkplain #inTouch in touch}, and has had the time to learn what it missed in an
-     * outage. After a pause, a heartbeat can be accepted before the new metadata arrives. Thread-safe.
-     */
-    public boolean isUpToDate() {
-        Heartbeat beating = heartbeat;
-        return inTouch()
-                && (beating == null
-                        || images.image().brokers().size() <= 1
-                        || !beating.hasResumedWithin(config.liveness().suspicionMs()));
+    /** Returns true unless the lease is lost, or if this node has given it up and can still ask for permission to stop. */
+    public boolean hasController() {
+        return detector.isWithdrawn() ? silenceMs() < config.liveness().suspicionMs() : !detector.isLost();
     }
 
     /** Returns the age of the last heartbeat that a controller accepted, or 0 on a single node. Thread-safe. */
     public long silenceMs() {
         Heartbeat beating = heartbeat;
         return beating == null || images.image().brokers().size() <= 1 ? 0 : beating.silentMs();
-    }
-
-    private boolean hearsMajority() {
-        List<QuorumView.Member> voters = log.describe().voters();
-        long heard = voters.stream()
-                .filter(it ->
-                        it.silentMs() >= 0 && it.silentMs() < config.liveness().suspicionMs())
-                .count();
-        return heard > voters.size() / 2;
     }
 
     /** Returns the voters and observers of the metadata log, as this node sees them. */
@@ -350,6 +332,7 @@ public final class ControlPlane {
                 .onFailure(alone ->
                         LOG.info("node={} stops leading the metadata log without a successor", config.nodeId()))
                 .otherwiseEmpty()
+                .eventually(detector::stop)
                 .compose(any -> vertx.undeploy(deploymentId));
     }
 

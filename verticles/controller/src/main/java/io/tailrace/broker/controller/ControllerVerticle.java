@@ -27,6 +27,7 @@ import io.tailrace.cluster.controller.ControllerEvent.Suspected;
 import io.tailrace.cluster.controller.ControllerEvent.Ticked;
 import io.tailrace.cluster.controller.ControllerEvent.VotersKnown;
 import io.tailrace.cluster.controller.TopicIds;
+import io.tailrace.cluster.liveness.VoterReports;
 import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ControllerReply.Done;
 import io.tailrace.cluster.metadata.ControllerReply.Refused;
@@ -35,6 +36,7 @@ import io.tailrace.cluster.metadata.ControllerRequest.BrokerHeartbeat;
 import io.tailrace.cluster.metadata.ControllerRequest.ChangeMirror;
 import io.tailrace.cluster.metadata.ControllerRequest.CreateTopics;
 import io.tailrace.cluster.metadata.ControllerRequest.UnregisterBroker;
+import io.tailrace.cluster.metadata.Demotion;
 import io.tailrace.cluster.metadata.LogPosition;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.cluster.metadata.Outcome;
@@ -180,6 +182,11 @@ public final class ControllerVerticle extends VerticleBase {
         if (mine != null) {
             mine.runOnContext(any -> take(new Ended(nodeId)));
         }
+    }
+
+    /** Tells the controller that a majority of the voters misses a node. Must run on the controller's context. */
+    void missed(VoterReports.Missing report) {
+        take(new ControllerEvent.Missed(report));
     }
 
     private void alerted(ControllerEvent event) {
@@ -328,6 +335,9 @@ public final class ControllerVerticle extends VerticleBase {
             watchId = Metronome.setPeriodic(vertx, tickMs, () -> {
                 take(new Ticked());
                 voteKeeper.tick(vertx, images.image());
+                if (Demotion.of(config.nodeId(), images.image()).isPresent()) {
+                    resign(new Resign("it is demoted"));
+                }
                 departed.due(images.image(), SteadyClock.nowMs()).forEach(this::unregister);
             });
             beAlert(); // Check sessions often at first, because the previous controller's node may hang

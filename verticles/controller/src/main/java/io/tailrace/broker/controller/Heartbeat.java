@@ -2,11 +2,13 @@
 package io.tailrace.broker.controller;
 
 import io.tailrace.broker.time.Metronome;
+import io.tailrace.cluster.liveness.LeaseHolder;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerReply.HeartbeatTaken;
 import io.tailrace.cluster.metadata.ControllerRequest.BrokerHeartbeat;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -38,8 +40,6 @@ final class Heartbeat {
     /** The interval while a node waits for permission to lead or to stop. */
     private static final long WAITING_INTERVAL_MS = 50;
 
-    private static final long MIN_OUTAGE_MS = 1_000;
-
     private final Vertx vertx;
     private final Context context;
     private final ControllerClient client;
@@ -54,9 +54,6 @@ final class Heartbeat {
 
     /** The {@link System#nanoTime} at which the last accepted heartbeat was sent. Initially the time of creation. */
     private volatile long acceptedNanos = System.nanoTime();
-
-    /** The {@link System#nanoTime} at which heartbeats last resumed after a gap, or null if there was no gap. */
-    private volatile @Nullable Long resumedNanos;
 
     /** The controller that got the last heartbeat. */
     private final AtomicInteger controller;
@@ -77,6 +74,7 @@ final class Heartbeat {
     private boolean stopped;
     private boolean warned;
     private Optional<LoadReport> load = Optional.empty();
+    private Optional<FailureDetector> detector = Optional.empty();
 
     /**
      * @param context the controller's context, so that a local heartbeat wakes no second thread
@@ -113,6 +111,11 @@ final class Heartbeat {
         load = Optional.of(report);
     }
 
+    /** Adds this node's health to its heartbeats, and lets them renew its lease. Call this before {@link #start}. */
+    void renewing(FailureDetector renewed) {
+        detector = Optional.of(renewed);
+    }
+
     void start() {
         context.runOnContext(any -> {
             load.ifPresent(it -> sampleTimerId = it.start(vertx));
@@ -141,7 +144,8 @@ final class Heartbeat {
         return image.controllerId() >= 0 && image.controllerId() != controller.getAndSet(image.controllerId());
     }
 
-    private void beatNow() {
+    /** Sends the next heartbeat without waiting for its timer. Must run on the controller's context. */
+    void beatNow() {
         if (timerId == null) {
             again = true;
         } else if (vertx.cancelTimer(timerId)) {
@@ -157,12 +161,6 @@ final class Heartbeat {
     /** Returns the age of the last heartbeat that the controller accepted. */
     long silentMs() {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - acceptedNanos);
-    }
-
-    /** Returns true if heartbeats have resumed within the given time, after the controller had missed at least one. */
-    boolean hasResumedWithin(long durationMs) {
-        Long resumed = resumedNanos;
-        return resumed != null && TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - resumed) < durationMs;
     }
 
     /** Asks the controller to move all leadership away. Completes when the node may stop. */
@@ -198,15 +196,29 @@ final class Heartbeat {
                 nodeId,
                 brokerEpoch,
                 images.image().version(),
-                false,
+                wantsFence(),
                 wantShutdown,
                 features,
-                load.map(LoadReport::next));
+                load.map(LoadReport::next),
+                detector.map(FailureDetector::health));
+        long sentMs = SteadyClock.nowMs();
         long sentNanos = System.nanoTime();
         client.submit(beat, Math.max(1_000, 4 * intervalMs))
+                .onSuccess(reply -> renew(reply, sentMs))
                 .compose(reply -> answered(reply, sentNanos))
                 .onFailure(failure -> warnOnce(failure.toString()))
                 .onComplete(any -> context.runOnContext(now -> later()));
+    }
+
+    private boolean wantsFence() {
+        return detector.map(FailureDetector::isWithdrawn).orElse(false);
+    }
+
+    private void renew(ControllerReply reply, long sentMs) {
+        if (reply instanceof HeartbeatTaken taken && taken.outcome().isOk()) {
+            detector.ifPresent(it ->
+                    context.runOnContext(any -> it.accepted(new LeaseHolder.Accepted(sentMs, taken.leaseTerm()))));
+        }
     }
 
     private Future<Void> answered(ControllerReply reply, long sentNanos) {
@@ -219,9 +231,6 @@ final class Heartbeat {
         switch (error) {
             case NONE -> {
                 warned = false;
-                if (silentMs() > Math.max(MIN_OUTAGE_MS, 2 * intervalMs)) {
-                    resumedNanos = System.nanoTime();
-                }
                 acceptedNanos = sentNanos;
                 HeartbeatTaken taken = (HeartbeatTaken) reply;
                 fenced = taken.fenced();
@@ -279,7 +288,7 @@ final class Heartbeat {
             beat();
         } else if (!stopped) {
             timerId = vertx.setTimer(
-                    wantShutdown || fenced ? WAITING_INTERVAL_MS : Metronome.untilNextMs(intervalMs),
+                    wantShutdown || (fenced && !wantsFence()) ? WAITING_INTERVAL_MS : Metronome.untilNextMs(intervalMs),
                     rang -> context.runOnContext(now -> beat()));
         }
     }

@@ -9,6 +9,7 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.cluster.metadata.LeaderRacks;
+import io.tailrace.cluster.metadata.NodeHealth;
 import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.StreamTopics;
 import java.util.HashMap;
@@ -61,6 +62,7 @@ public final class NodeFeatures {
         all.put(LateSyncs.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         all.put(StreamTopics.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         all.put(LeaderRacks.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
+        all.put(NodeHealth.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         if (!stores) {
             all.put(ScalingNodes.STORAGE, new FeatureLevels((short) 0, (short) 0, (short) 0));
         }

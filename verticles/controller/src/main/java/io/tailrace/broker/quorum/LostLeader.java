@@ -14,11 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts an election ({@link Candidacy}) as soon as the leader's process has ended, without waiting for the election
+ * Starts an election ({@link Candidacy}) as soon as the leader is known to be lost, without waiting for the election
  * timeout.
  *
  * <p>When a process ends, its machine closes its connections and refuses new ones. A hung leader or a lost machine does
- * neither, and is still detected by the timeout. A false alarm costs only a needless election.
+ * neither, but the voters then miss its pings. A false alarm costs only a needless election.
  */
 final class LostLeader {
 
@@ -50,6 +50,15 @@ final class LostLeader {
      * has closed. Blocking; thread-safe.
      */
     void look() {
+        look(isGone);
+    }
+
+    /** Starts an election if the given node still leads. Blocking; thread-safe. */
+    void replace(int nodeId) {
+        look(leader -> QuorumConfig.Voter.nodeIdOf(leader) == nodeId || isGone.test(leader));
+    }
+
+    private void look(Predicate<String> isLost) {
         if (unseen.getAndIncrement() > 0) {
             return; // a check is running, and will run again
         }
@@ -58,7 +67,7 @@ final class LostLeader {
             seen = unseen.get();
             try {
                 for (RaftGroupId group : server.getGroupIds()) {
-                    succeed(server.getDivision(group));
+                    succeed(server.getDivision(group), isLost);
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -68,7 +77,8 @@ final class LostLeader {
         } while (unseen.addAndGet(-seen) > 0);
     }
 
-    private void succeed(RaftServer.Division division) throws IOException, InterruptedException {
+    private void succeed(RaftServer.Division division, Predicate<String> isLost)
+            throws IOException, InterruptedException {
         RaftPeerId leader = division.getInfo().getLeaderId();
         if (leader == null || !follows(division, leader)) {
             return;
@@ -79,13 +89,13 @@ final class LostLeader {
                 .toList();
         boolean canElect =
                 left.size() > division.getRaftConf().getCurrentPeers().size() / 2;
-        if (!left.contains(server.getId()) || !canElect || !isGone.test(leader.toString())) {
+        if (!left.contains(server.getId()) || !canElect || !isLost.test(leader.toString())) {
             return;
         }
         Candidacy.awaitTurn(candidacy.ask(
                 division, left.stream().filter(it -> !it.equals(server.getId())).toList(), ASK_MS));
         if (follows(division, leader)) {
-            LOG.info("{}: the leader {} has ended; stands for election", server.getId(), leader);
+            LOG.info("{}: the leader {} is lost; stands for election", server.getId(), leader);
             candidacy.stand(division, leader);
         }
     }

@@ -100,6 +100,11 @@ final class QuorumRpc implements RaftServerRpc {
         }
     }
 
+    /** See {@link LostLeader#replace}. */
+    void replaceLeader(int nodeId) {
+        lostLeader.replace(nodeId);
+    }
+
     private boolean isGone(String voter) {
         String target = addresses.get(voter);
         return target != null && transport.isGone(QuorumConfig.Voter.nodeIdOf(voter), target);

@@ -263,6 +263,38 @@ public final class RatisMetadataLog implements MetadataLog {
     }
 
     @Override
+    public void replaceLeader(int nodeId) {
+        RaftServer running = server;
+        if (running != null && open && running.getServerRpc() instanceof QuorumRpc rpc) {
+            // Not a virtual thread: Ratis writes its vote while it holds a monitor.
+            Thread.ofPlatform().name("tailrace-election").daemon().start(() -> rpc.replaceLeader(nodeId));
+        }
+    }
+
+    @Override
+    public long term() {
+        return division().map(it -> it.getInfo().getCurrentTerm()).orElse(0L);
+    }
+
+    @Override
+    public List<Integer> voterIds() {
+        return division().stream()
+                .flatMap(it -> it.getRaftConf().getCurrentPeers().stream())
+                .map(peer -> QuorumConfig.Voter.nodeIdOf(peer.getId().toString()))
+                .sorted()
+                .toList();
+    }
+
+    private Optional<RaftServer.Division> division() {
+        RaftServer running = server;
+        try {
+            return running == null || !open ? Optional.empty() : Optional.of(running.getDivision(groupId));
+        } catch (IOException e) {
+            throw new UncheckedIOException("the metadata log has no group " + groupId, e);
+        }
+    }
+
+    @Override
     public QuorumView describe() {
         RaftServer running = server;
         if (running == null || !open) {
@@ -449,10 +481,6 @@ public final class RatisMetadataLog implements MetadataLog {
         return cause instanceof ReconfigurationTimeoutException && observerLetInAtTerm == term()
                 ? resign().handle((done, refused) -> null).thenCompose(any -> failed)
                 : failed;
-    }
-
-    private long term() {
-        return describe().term();
     }
 
     private static void succeeded(RaftClientReply reply) {

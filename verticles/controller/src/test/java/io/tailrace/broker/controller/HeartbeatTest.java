@@ -115,14 +115,6 @@ class HeartbeatTest {
     }
 
     @Test
-    void knowsThatHeartbeatsHaveResumedAfterAPause() {
-        vertx.getOrCreateContext().runOnContext(paused -> until(() -> heartbeat.silentMs() > 1_000));
-
-        until(() -> heartbeat.hasResumedWithin(TimeUnit.HOURS.toMillis(1)));
-        until(() -> !heartbeat.hasResumedWithin(100));
-    }
-
-    @Test
     void stopsANodeThatWasTakenOut() {
         controller.unregister(NODE);
 

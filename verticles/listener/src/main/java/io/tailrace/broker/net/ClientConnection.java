@@ -7,6 +7,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.concurrent.ScheduledFuture;
 import io.tailrace.broker.net.ReadPauses.Reason;
+import io.tailrace.broker.request.NodeState;
 import io.tailrace.broker.request.Responses;
 import io.tailrace.protocol.HeapBudgetException;
 import io.tailrace.protocol.MalformedFrameException;
@@ -87,6 +88,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     private @Nullable ByteBuf waiting;
 
     private final GracefulClose gracefulClose = new GracefulClose();
+    private final StaleLookups staleLookups = new StaleLookups();
     /** The frame bytes of the requests whose handlers have not finished. */
     private long runningBytes;
 
@@ -196,7 +198,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         ConnectionClock.Observed now = here.observe(gate.isOpen(), inFlight.size() > 0);
         ConnectionClock.Verdict verdict = here.clock().check(nowMs, now);
         atRest = now.isQuiet() && !here.intake().isPartial() && gate.isOpen();
-        if (verdict == ConnectionClock.Verdict.IDLE) {
+        boolean waitsInVain =
+                services.apis().nodeState() == NodeState.STALLED && (inFlight.size() > 0 || !gate.isOpen());
+        if (verdict == ConnectionClock.Verdict.IDLE || waitsInVain) {
             close(here.channel());
         } else if (verdict.isFinal(services.deps().memory())) {
             closeAsBroken(here, verdict.reason());
@@ -362,6 +366,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
         if (state == State.DRAINING) {
             request.context().longPoll().end();
+        }
+        if (staleLookups.isExceededBy(request.head().api(), services.apis())) {
+            close(here.channel());
+            finished(here, request, Responses.none());
+            return;
         }
         here.hangUp().onRequest(parsed);
         boolean isRejected = gracefulClose.onRequest(parsed, state == State.DRAINING);

@@ -20,13 +20,16 @@ public final class ApiRegistry {
     private final @Nullable KafkaApi<?>[] byKey;
     private final List<KafkaApi<?>> inKeyOrder;
     private final LongConsumer closings;
+    private final Supplier<NodeState> state;
 
     private ApiRegistry(
             List<KafkaApi<?>> apis,
             Supplier<BrokerFeatures> features,
             Supplier<NodeIdentity> identity,
-            LongConsumer closings) {
+            LongConsumer closings,
+            Supplier<NodeState> state) {
         this.closings = closings;
+        this.state = state;
         List<KafkaApi<?>> all = new ArrayList<>(apis);
         all.add(new ApiVersionsApi(this, features, identity));
         all.sort((a, b) -> Short.compare(a.key().id, b.key().id));
@@ -49,20 +52,27 @@ public final class ApiRegistry {
      */
     public static ApiRegistry of(
             List<? extends KafkaApi<?>> apis, Supplier<BrokerFeatures> features, Supplier<NodeIdentity> identity) {
-        return of(apis, features, identity, connectionId -> {});
+        return of(apis, features, identity, connectionId -> {}, () -> NodeState.SERVING);
     }
 
     /**
      * Returns a registry for APIs that keep state for each connection.
      *
      * @param closings receives the id of each closed connection, on its event loop, after its last request was started
+     * @param state called like {@code features}
      */
     public static ApiRegistry of(
             List<? extends KafkaApi<?>> apis,
             Supplier<BrokerFeatures> features,
             Supplier<NodeIdentity> identity,
-            LongConsumer closings) {
-        return new ApiRegistry(List.copyOf(apis), features, identity, closings);
+            LongConsumer closings,
+            Supplier<NodeState> state) {
+        return new ApiRegistry(List.copyOf(apis), features, identity, closings, state);
+    }
+
+    /** Returns how well the node can serve now. */
+    public NodeState nodeState() {
+        return state.get();
     }
 
     /** Notifies the APIs that a connection has closed. */

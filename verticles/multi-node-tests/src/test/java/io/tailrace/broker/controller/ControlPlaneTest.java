@@ -17,6 +17,7 @@ import io.tailrace.cluster.metadata.ControllerReply.TopicsCreated;
 import io.tailrace.cluster.metadata.ControllerRequest.CreateTopics;
 import io.tailrace.cluster.metadata.ControllerRequest.NewTopic;
 import io.tailrace.cluster.metadata.ControllerRequest.RegisterBroker;
+import io.tailrace.log.disk.RealDisk;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
@@ -70,6 +71,7 @@ class ControlPlaneTest {
                 new RatisMetadataLog(
                         QuorumConfig.single(dir, cluster, new Voter(1, "d", "127.0.0.1:1"), 1 << 20),
                         PeerTransport.none()),
+                new FailureDetector.Sources(new DiskProbe(vertx, new RealDisk(), List.of(dir)), node -> Long.MAX_VALUE),
                 reason -> {
                     throw new AssertionError(reason);
                 });

@@ -4,6 +4,7 @@ package io.tailrace.broker.log;
 import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.cluster.bus.Append;
+import io.tailrace.cluster.machine.RunningClock;
 import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.replication.LeaderEffect;
@@ -12,6 +13,7 @@ import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.AppendOrigin;
 import io.tailrace.log.AppendResult;
 import io.tailrace.log.disk.StorageException;
+import io.tailrace.protocol.time.SteadyClock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -39,6 +41,9 @@ final class LeaderHost {
 
     private static final short ACKS_ALL = -1;
 
+    /** The interval at which a waiting append checks the node's lease. */
+    private static final long LEASE_CHECK_MS = 1_000;
+
     private record Step(HostedPartition partition, LeaderEvent<Ticket> event) {}
 
     private final Replies replies;
@@ -49,6 +54,11 @@ final class LeaderHost {
     private final ReplicaWindows windows;
     private final LogMetrics meters;
     private final ProducerOrder order;
+    private final Lease lease;
+
+    /** The clock of the leaders' machines. A follower does not lag for the time in which this shard was blocked. */
+    private final RunningClock clock = new RunningClock(Housekeeping.CLEAN_UP_MS, SteadyClock.nowMs());
+
     private final ArrayDeque<Step> next = new ArrayDeque<>();
     private final List<PendingAppend> unacknowledged = new ArrayList<>();
     private boolean stepping;
@@ -63,6 +73,7 @@ final class LeaderHost {
             LogMetrics meters,
             Lease lease) {
         this.order = new ProducerOrder(lease);
+        this.lease = lease;
         this.windows = windows;
         this.replies = replies;
         this.deadlines = deadlines;
@@ -73,7 +84,7 @@ final class LeaderHost {
     }
 
     void onAppend(Call<?> call, Append request, long deadlineMs, HostedPartitions partitions, long nowMs) {
-        PendingAppend pending = new PendingAppend(call, request);
+        PendingAppend pending = new PendingAppend(call, request, deadlineMs);
         List<Append.Part> parts = request.parts();
         for (int i = 0; i < parts.size(); i++) {
             Append.Part part = parts.get(i);
@@ -94,7 +105,7 @@ final class LeaderHost {
             pending.reply();
         } else {
             pending.waiting = true;
-            deadlines.add(pending, deadlineMs);
+            pending.scheduleCheck(nowMs);
         }
     }
 
@@ -134,9 +145,23 @@ final class LeaderHost {
         }
     }
 
+    /** Passes an event to a partition's machine, after any change of the lease. */
     private void perform(HostedPartition partition, LeaderEvent<Ticket> event, long nowMs) {
+        updateLease(partition, nowMs);
+        apply(partition, event, nowMs);
+    }
+
+    private void updateLease(HostedPartition partition, long nowMs) {
+        boolean isHeld = lease.isHeld();
+        if (isHeld != partition.leader().hasLease()) {
+            apply(partition, new LeaderEvent.LeaseChanged<>(isHeld), nowMs);
+        }
+    }
+
+    private void apply(HostedPartition partition, LeaderEvent<Ticket> event, long nowMs) {
+        long runningMs = clock.at(nowMs);
         long before = partition.leader().highWatermark();
-        List<LeaderEffect<Ticket>> effects = partition.leader().step(event, nowMs);
+        List<LeaderEffect<Ticket>> effects = partition.leader().step(event, runningMs);
         windows.onEvent(partition.leader(), event, nowMs);
         for (LeaderEffect<Ticket> effect : effects) {
             switch (effect) {
@@ -152,7 +177,7 @@ final class LeaderHost {
                 }
                 case LeaderEffect.AdvanceHighWatermark<Ticket> advance ->
                     reads.onVisible(partition, partition.becameVisible(before, advance.highWatermark()));
-                case LeaderEffect.AlterIsr<Ticket> alter -> proposals.add(partition, alter, nowMs);
+                case LeaderEffect.AlterIsr<Ticket> alter -> proposals.add(partition, alter, runningMs);
                 case LeaderEffect.Answer<Ticket> answer -> reads.onNewData(partition, answer);
             }
         }
@@ -289,6 +314,7 @@ final class LeaderHost {
 
         private final Call<?> call;
         private final Append request;
+        private final long deadlineMs;
         private final Append.Result[] results;
 
         /**
@@ -308,7 +334,8 @@ final class LeaderHost {
          */
         private boolean waiting;
 
-        PendingAppend(Call<?> call, Append request) {
+        PendingAppend(Call<?> call, Append request, long deadlineMs) {
+            this.deadlineMs = deadlineMs;
             this.call = call;
             this.request = request;
             this.undecided = request.parts().size();
@@ -330,8 +357,38 @@ final class LeaderHost {
             }
         }
 
+        void scheduleCheck(long nowMs) {
+            deadlines.add(this, Math.min(deadlineMs, nowMs + LEASE_CHECK_MS));
+        }
+
         @Override
         void expire(long nowMs) {
+            if (nowMs < deadlineMs) {
+                checkLease(nowMs);
+            } else {
+                timeOut(nowMs);
+            }
+        }
+
+        /** Sends the producer away if the lease is lost, and acknowledges acks=1 if it has returned. */
+        private void checkLease(long nowMs) {
+            boolean isLost = lease.isLost();
+            for (Ticket ticket : tickets) {
+                if (ticket != null) {
+                    step(
+                            ticket.partition,
+                            isLost
+                                    ? new LeaderEvent.Abandoned<>(ticket)
+                                    : new LeaderEvent.LeaseChanged<>(lease.isHeld()),
+                            nowMs);
+                }
+            }
+            if (waiting) {
+                scheduleCheck(nowMs);
+            }
+        }
+
+        private void timeOut(long nowMs) {
             waiting = false;
             for (Ticket ticket : tickets) {
                 if (ticket != null) {

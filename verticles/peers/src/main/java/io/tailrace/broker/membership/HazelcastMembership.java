@@ -13,7 +13,9 @@ import com.hazelcast.config.ListenerConfig;
 import com.hazelcast.config.MultiMapConfig;
 import com.hazelcast.config.ServerSocketEndpointConfig;
 import com.hazelcast.core.HazelcastInstance;
+import com.hazelcast.core.HazelcastInstanceNotActiveException;
 import com.hazelcast.instance.impl.HazelcastInstanceFactory;
+import com.hazelcast.internal.cluster.impl.ClusterServiceImpl;
 import com.hazelcast.spi.properties.ClusterProperty;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.broker.trust.OlderNodes;
@@ -21,13 +23,15 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.function.IntConsumer;
+import java.util.function.Predicate;
 
 /**
  * Configures Hazelcast in code. It reads no file, and all features except membership are off. The community edition has
  * neither TLS nor authentication: {@link EncryptedMembers} lets only nodes reach it.
  *
  * <p>Hazelcast reports a dead member after half a second, because its connections break, and a hung one after
- * {@link #SUSPECT_TIMEOUT_S}. Both reports are only hints.
+ * {@link #SUSPECT_TIMEOUT_S}. Both reports are only hints. Its heartbeats also count in the detection of silent nodes:
+ * a node whose pings are late, but whose heartbeats arrive, is not replaced at once ({@link #silenceMs}).
  */
 public final class HazelcastMembership {
 
@@ -40,8 +44,8 @@ public final class HazelcastMembership {
     /** If the oldest member hangs, a joining node must wait until the others have removed it. */
     private static final int JOIN_TIMEOUT_S = 60;
 
-    /** Each heartbeat wakes six threads of the receiving member. */
-    private static final int HEARTBEAT_S = 5;
+    /** The shortest interval that Hazelcast supports. Each heartbeat wakes six threads of the receiving member. */
+    private static final int HEARTBEAT_S = 1;
 
     private static final String NODE = "tailrace.node";
 
@@ -86,6 +90,23 @@ public final class HazelcastMembership {
     public static HazelcastInstance join(Config config, NodeTls tls, OlderNodes older) {
         MemberContext context = tls.isOn() ? new EncryptedMembers(tls, older) : new MemberContext();
         return HazelcastInstanceFactory.newHazelcastInstance(config, config.getInstanceName(), context);
+    }
+
+    /** Returns the age of a member's last heartbeat, or Long.MAX_VALUE if there is no such member. Non-blocking. */
+    public static long silenceMs(HazelcastInstance instance, Predicate<Member> isWanted) {
+        try {
+            if (instance.getCluster() instanceof ClusterServiceImpl cluster) {
+                for (Member member : cluster.getMembers()) {
+                    if (isWanted.test(member)) {
+                        return cluster.getClusterTime()
+                                - cluster.getClusterHeartbeatManager().getLastHeartbeatTime(member);
+                    }
+                }
+            }
+            return Long.MAX_VALUE;
+        } catch (HazelcastInstanceNotActiveException left) {
+            return Long.MAX_VALUE;
+        }
     }
 
     private static void properties(MembershipConfig membership, Config config) {

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.liveness;
+
+import io.tailrace.cluster.machine.RunningClock;
+import java.util.Arrays;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Judges a node's disks by the time that a small, synced write takes. One such probe runs at a time.
+ *
+ * <p>All times come from a {@link RunningClock}.
+ */
+public final class DiskLatency {
+
+    /** A disk that responds within this time lets its node work. */
+    public static final long HEALTHY_MS = 1_000;
+
+    /** A disk hangs if a probe takes this long. */
+    private static final long HUNG_MS = 4_000;
+
+    private static final long PROBE_INTERVAL_MS = 1_000 - Ping.INTERVAL_MS / 2;
+    private static final int SAMPLES = 5;
+
+    private final long[] samples = new long[SAMPLES];
+    private int newest;
+    private long startedMs = Long.MIN_VALUE / 2;
+    private boolean isProbing;
+    private boolean isWithdrawn;
+
+    /** Returns true if the next probe is due. The caller must then run it, and call {@link #probed}. */
+    public boolean startProbe(long nowMs) {
+        if (isProbing || nowMs - startedMs < PROBE_INTERVAL_MS) {
+            return false;
+        }
+        isProbing = true;
+        startedMs = nowMs;
+        return true;
+    }
+
+    /** @param durationMs measured on the probing thread, so that a busy event loop does not count as a slow disk */
+    public void probed(long durationMs, long nowMs) {
+        isProbing = false;
+        newest = (newest + 1) % SAMPLES;
+        samples[newest] = Math.min(durationMs, nowMs - startedMs); // a pause of the process does not count either
+    }
+
+    /** Returns the duration of the last probe, or the age of the running one if that is greater. */
+    public long currentMs(long nowMs) {
+        return Math.max(samples[newest], runningMs(nowMs));
+    }
+
+    private long runningMs(long nowMs) {
+        return isProbing ? nowMs - startedMs : 0;
+    }
+
+    /** Returns the median duration of the last probes. */
+    public long typicalMs() {
+        long[] sorted = samples.clone();
+        Arrays.sort(sorted);
+        return sorted[SAMPLES / 2];
+    }
+
+    /**
+     * Returns true if the node should give up all its roles. It does so when a disk hangs, and returns when the disk is
+     * healthy again.
+     *
+     * @param canBeReplaced returns true if a majority of the voters has healthy disks. If all disks are overloaded, a
+     *     failover would not help
+     */
+    public boolean shouldWithdraw(BooleanSupplier canBeReplaced, long nowMs) {
+        boolean stillHangs = isWithdrawn && runningMs(nowMs) >= HUNG_MS;
+        isWithdrawn = stillHangs
+                || (currentMs(nowMs) >= (isWithdrawn ? HEALTHY_MS : HUNG_MS) && canBeReplaced.getAsBoolean());
+        return isWithdrawn;
+    }
+}

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.liveness;
+
+import io.tailrace.cluster.metadata.Lease;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Computes when a node's {@link Lease} ends. The controller has two reasons to fence a running node, and the lease ends
+ * before either:
+ *
+ * <ul>
+ *   <li><b>Its session has expired.</b> So the lease needs a recent heartbeat that the controller accepted.
+ *   <li><b>A majority of the voters has reported it as missing</b> since its last heartbeat. So the lease needs grants
+ *       from a majority.
+ * </ul>
+ *
+ * <p>A voter whose grant has expired may have reported this node. Its next grant therefore counts only after a new
+ * heartbeat. That heartbeat either cancels the report, or is answered with the metadata in which this node is fenced. A
+ * grant does not count either if the voter is in a later term than the controller, which has then been replaced.
+ *
+ * <p>Every duration runs from the sending of a request, by the steady clock, so a delay can only shorten the lease.
+ */
+public final class LeaseHolder {
+
+    /** The expiry of a lease that is not held. */
+    public static final long NEVER = Long.MIN_VALUE / 2;
+
+    /**
+     * A heartbeat that the controller has accepted.
+     *
+     * @param term the controller's term; 0 in a cluster with nodes of an earlier release, where the heartbeat alone
+     *     gives the lease
+     */
+    public record Accepted(long sentMs, long term) {}
+
+    private static final class Voter {
+        /** The end of the voter's last grant, whether or not that counts. */
+        long grantedUntilMs = NEVER;
+        /** The time since which the voter's grants have followed each other without a gap. */
+        long unbrokenSinceMs;
+        /** The end of the last grant that counts. */
+        long validUntilMs = NEVER;
+
+        long term;
+    }
+
+    private final long heartbeatValidMs;
+    private final Map<Integer, Voter> voters = new HashMap<>();
+    private Accepted heartbeat = new Accepted(NEVER, 0);
+    private long withdrawnMs = NEVER;
+
+    /** @param heartbeatValidMs the shortest time after a heartbeat at which the controller may end the session */
+    public LeaseHolder(long heartbeatValidMs) {
+        this.heartbeatValidMs = heartbeatValidMs;
+    }
+
+    /** Returns the last accepted heartbeat. */
+    public Accepted heartbeat() {
+        return heartbeat;
+    }
+
+    public void accepted(Accepted accepted) {
+        if (accepted.sentMs() > withdrawnMs) {
+            heartbeat = accepted;
+        }
+    }
+
+    /**
+     * Records a voter's response to a ping.
+     *
+     * @param before the result of {@link #heartbeat} when the ping was sent
+     * @return true if the response follows a gap, so that the node should send a heartbeat now
+     */
+    public boolean granted(int node, long sentMs, Accepted before, Ping.Reply reply, long nowMs) {
+        if (sentMs <= withdrawnMs) {
+            return false;
+        }
+        Voter voter = voters.computeIfAbsent(node, first -> new Voter());
+        boolean followsGap = nowMs > voter.grantedUntilMs;
+        if (followsGap) {
+            voter.unbrokenSinceMs = nowMs;
+        }
+        voter.grantedUntilMs = Math.max(voter.grantedUntilMs, sentMs + reply.leaseMs());
+        voter.term = reply.term();
+        if (supports(voter, before)) {
+            voter.validUntilMs = Math.max(voter.validUntilMs, sentMs + reply.leaseMs());
+        }
+        return followsGap;
+    }
+
+    private static boolean supports(Voter voter, Accepted accepted) {
+        return accepted.sentMs() >= voter.unbrokenSinceMs && accepted.term() >= voter.term;
+    }
+
+    /** Returns true if a voter responds, but its grants do not count until the controller has accepted a heartbeat. */
+    public boolean needsHeartbeat(long nowMs) {
+        return heartbeat.term() > 0
+                && voters.values().stream().anyMatch(it -> nowMs < it.grantedUntilMs && !supports(it, heartbeat));
+    }
+
+    /** Gives up the lease. Responses to earlier requests cannot restore it. */
+    public void withdraw(long nowMs) {
+        withdrawnMs = nowMs;
+        heartbeat = new Accepted(NEVER, heartbeat.term());
+        voters.clear();
+    }
+
+    /** Returns the time at which the lease ends. */
+    public long expiresMs(List<Integer> voterIds) {
+        long sessionMs = heartbeat.sentMs() + heartbeatValidMs;
+        if (heartbeat.term() == 0) {
+            return sessionMs;
+        }
+        long[] ends = new long[voterIds.size()];
+        for (int i = 0; i < ends.length; i++) {
+            Voter voter = voters.get(voterIds.get(i));
+            ends[i] = voter == null ? NEVER : voter.validUntilMs;
+        }
+        Arrays.sort(ends);
+        return ends.length == 0 ? NEVER : Math.min(sessionMs, ends[(ends.length - 1) / 2]);
+    }
+}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.liveness;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The latest response of each voter to this node's pings, and the facts on which a majority of them agrees. */
+public final class VoterReports {
+
+    /** An older response no longer describes its voter. */
+    private static final long MAX_AGE_MS = 4 * Ping.INTERVAL_MS;
+
+    /**
+     * A node that a majority of the voters reports as missing.
+     *
+     * @param askedMs the time at which the first of those voters was asked
+     * @param term each of those voters had reached this term
+     */
+    public record Missing(int nodeId, long brokerEpoch, long askedMs, long term) {}
+
+    private record Report(long askedMs, Ping.Reply reply) {}
+
+    private final Map<Integer, Report> reports = new HashMap<>();
+
+    public void add(int voter, long askedMs, Ping.Reply reply) {
+        reports.merge(voter, new Report(askedMs, reply), (old, now) -> now.askedMs >= old.askedMs ? now : old);
+    }
+
+    /** Returns the report on one process, if a majority of the voters in this term or a later one misses it. */
+    public Optional<Missing> missing(int node, long brokerEpoch, List<Integer> voters, long term, long nowMs) {
+        LongSummaryStatistics asked = current(voters, nowMs)
+                .filter(it -> it.reply.term() >= term)
+                .filter(it -> Objects.equals(it.reply.missing().get(node), brokerEpoch))
+                .mapToLong(Report::askedMs)
+                .summaryStatistics();
+        return asked.getCount() > voters.size() / 2
+                ? Optional.of(new Missing(node, brokerEpoch, asked.getMin(), term))
+                : Optional.empty();
+    }
+
+    /** Returns true if the disks of a majority of the voters respond within {@code maxDiskMs}. */
+    public boolean hasHealthyMajority(List<Integer> voters, long maxDiskMs, long nowMs) {
+        return current(voters, nowMs)
+                        .filter(it -> it.reply.diskMs() < maxDiskMs)
+                        .count()
+                > voters.size() / 2;
+    }
+
+    private Stream<Report> current(List<Integer> voters, long nowMs) {
+        reports.keySet().retainAll(voters);
+        return reports.values().stream()
+                .filter(it ->
+                        nowMs - it.askedMs <= MAX_AGE_MS && it.reply.voters().equals(voters));
+    }
+}

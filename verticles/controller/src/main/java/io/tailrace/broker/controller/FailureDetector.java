@@ -1,0 +1,336 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.controller;
+
+import io.tailrace.broker.nodes.NodeChannel;
+import io.tailrace.broker.time.Metronome;
+import io.tailrace.cluster.bus.Addresses;
+import io.tailrace.cluster.controller.ControllerConfig;
+import io.tailrace.cluster.liveness.DiskLatency;
+import io.tailrace.cluster.liveness.LeaseGrants;
+import io.tailrace.cluster.liveness.LeaseHolder;
+import io.tailrace.cluster.liveness.Ping;
+import io.tailrace.cluster.liveness.PingSchedule;
+import io.tailrace.cluster.liveness.VoterReports;
+import io.tailrace.cluster.machine.RunningClock;
+import io.tailrace.cluster.metadata.Demotion;
+import io.tailrace.cluster.metadata.Lease;
+import io.tailrace.cluster.metadata.MetadataLog;
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.NodeHealth;
+import io.tailrace.cluster.metadata.QuorumView;
+import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.eventbus.MessageConsumer;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.IntToLongFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends and answers this node's pings, and acts on the results: it keeps the {@link Lease}, reports nodes that a
+ * majority of the voters misses, and withdraws this node while its disk hangs. The package
+ * {@link io.tailrace.cluster.liveness} makes the decisions.
+ *
+ * <p>Runs on the controller's context. The public methods are thread-safe.
+ */
+public final class FailureDetector implements Lease {
+
+    private static final Logger LOG = LoggerFactory.getLogger(FailureDetector.class);
+
+    /** The shortest silence after which a voter reports a node. */
+    private static final long MIN_TIMEOUT_MS = 1_000;
+
+    /** The lease counts as lost after this many rounds without it. */
+    private static final int LOST_ROUNDS = 4;
+
+    /**
+     * The sources of evidence besides the pings.
+     *
+     * @param membershipSilenceMs returns the age of a node's last heartbeat in the membership service
+     */
+    public record Sources(DiskProbe disks, IntToLongFunction membershipSilenceMs) {}
+
+    private final Vertx vertx;
+    private final int nodeId;
+    private final long suspicionMs;
+    private final MetadataView images;
+    private final MetadataLog log;
+    private final Sources sources;
+    private final ControllerVerticle controller;
+    private final NodeChannel<Ping, Ping.Reply> channel;
+    private final RunningClock clock = new RunningClock(2 * Ping.INTERVAL_MS, SteadyClock.nowMs());
+    private final LeaseGrants grants;
+    private final LeaseHolder holder;
+    private final PingSchedule schedule;
+    private final VoterReports reports = new VoterReports();
+    private final DiskLatency latency = new DiskLatency();
+
+    private @Nullable Heartbeat heartbeat;
+    private @Nullable MessageConsumer<?> consumer;
+    private @Nullable Long timerId;
+    private boolean isStopped;
+    private List<Integer> voters = List.of();
+    private List<Integer> unreachable = List.of();
+    private Optional<Demotion> demotion = Optional.empty();
+
+    private volatile long expiresMs = LeaseHolder.NEVER;
+    private volatile int roundsWithoutLease;
+    private volatile boolean isWithdrawn;
+
+    /** @param heartbeatMs the interval of heartbeats; an operator who raises it also gets a more patient detector */
+    FailureDetector(
+            Vertx vertx,
+            ControllerConfig config,
+            long heartbeatMs,
+            MetadataView images,
+            MetadataLog log,
+            Sources sources,
+            ControllerVerticle controller) {
+        this.vertx = vertx;
+        this.nodeId = config.nodeId();
+        this.suspicionMs = config.liveness().suspicionMs();
+        this.images = images;
+        this.log = log;
+        this.sources = sources;
+        this.controller = controller;
+        this.channel = NodeChannel.withBuffers(vertx, images, Addresses::ping, Ping.class, Ping.Reply.class);
+        long minTimeoutMs = Math.max(MIN_TIMEOUT_MS, heartbeatMs / 2);
+        this.grants = new LeaseGrants(minTimeoutMs, Math.max(3 * MIN_TIMEOUT_MS, suspicionMs));
+        this.holder = new LeaseHolder(suspicionMs);
+        this.schedule = new PingSchedule(nodeId, Math.max(3 * MIN_TIMEOUT_MS, suspicionMs));
+    }
+
+    /** Begins to answer pings. */
+    void serve() {
+        controller
+                .context()
+                .runOnContext(any -> consumer = channel.serve(nodeId, ping -> Future.succeededFuture(answer(ping))));
+    }
+
+    /** Begins to send pings, as soon as the cluster has a second node. A single node never wakes for them. */
+    void start(Heartbeat beating) {
+        Context context = controller.context();
+        context.runOnContext(any -> {
+            heartbeat = beating;
+            startTimer();
+        });
+        images.onChange(image -> context.runOnContext(any -> startTimer()));
+    }
+
+    private void startTimer() {
+        if (timerId == null && !isStopped && !isAlone()) {
+            timerId = Metronome.setPeriodic(vertx, Ping.INTERVAL_MS, this::tick);
+            pingAll();
+        }
+    }
+
+    Future<Void> stop() {
+        Promise<Void> stopped = Promise.promise();
+        controller.context().runOnContext(any -> {
+            isStopped = true;
+            if (timerId != null) {
+                vertx.cancelTimer(timerId);
+            }
+            Future<Void> silent = consumer == null ? Future.succeededFuture() : consumer.unregister();
+            silent.eventually(sources.disks()::close).onComplete(stopped);
+        });
+        return stopped.future();
+    }
+
+    private boolean isAlone() {
+        return images.image().brokers().size() <= 1;
+    }
+
+    @Override
+    public boolean isHeld() {
+        return isAlone() || SteadyClock.nowMs() < expiresMs;
+    }
+
+    @Override
+    public boolean isLost() {
+        return (isWithdrawn || roundsWithoutLease >= LOST_ROUNDS) && !isHeld();
+    }
+
+    /** Returns true while this node has given up all its roles, because a disk hangs. */
+    public boolean isWithdrawn() {
+        return isWithdrawn;
+    }
+
+    /** Describes why this node does not serve, or serves less than it should. */
+    public Optional<String> problem() {
+        if (isWithdrawn) {
+            return Optional.of(
+                    "the disk of " + sources.disks().suspect() + " does not respond, so other nodes have taken over");
+        }
+        if (isLost()) {
+            return Optional.of(
+                    "this node has no lease, because it cannot reach the controller and a majority of the voters; its metadata may be outdated");
+        }
+        return Demotion.of(nodeId, images.image())
+                .map(it -> "this node is demoted, because " + it.description()
+                        + (it == Demotion.SLOW_DISK ? " (" + sources.disks().suspect() + ")" : ""));
+    }
+
+    /** Returns the report for the next heartbeat. */
+    NodeHealth health() {
+        return new NodeHealth(latency.typicalMs(), unreachable);
+    }
+
+    /** Called when the controller has accepted a heartbeat, and this node has applied the metadata of that moment. */
+    void accepted(LeaseHolder.Accepted accepted) {
+        if (accepted.term() == 0 && images.image().controllerId() == nodeId && !hearsMajority()) {
+            return; // a controller accepts its own heartbeats even when it is cut off
+        }
+        boolean wasHeld = isHeld();
+        boolean isNewTerm = accepted.term() != holder.heartbeat().term();
+        holder.accepted(accepted);
+        expiresMs = holder.expiresMs(voters);
+        if (timerId != null && (isNewTerm || (!wasHeld && roundsWithoutLease < LOST_ROUNDS))) {
+            pingAll();
+        }
+    }
+
+    private boolean hearsMajority() {
+        List<QuorumView.Member> all = log.describe().voters();
+        return all.stream()
+                        .filter(it -> it.silentMs() >= 0 && it.silentMs() < suspicionMs)
+                        .count()
+                > all.size() / 2;
+    }
+
+    private Ping.Reply answer(Ping ping) {
+        long runningMs = clock.at(SteadyClock.nowMs());
+        long leaseMs = grants.grant(ping, runningMs);
+        Map<Integer, Long> missing = grants.missing(runningMs, sources.membershipSilenceMs());
+        return new Ping.Reply(
+                log.term(), voters.isEmpty() ? log.voterIds() : voters, leaseMs, missing, latency.currentMs(runningMs));
+    }
+
+    private void tick() {
+        long nowMs = SteadyClock.nowMs();
+        long runningMs = clock.at(nowMs);
+        grants.retain(images.image().brokers().keySet(), runningMs);
+        checkDisks(nowMs, runningMs);
+        checkLease();
+        checkDemotion();
+        pingAll();
+        List<Integer> silent = schedule.unreachable(runningMs);
+        if (!silent.equals(unreachable) || holder.needsHeartbeat(nowMs)) {
+            unreachable = silent;
+            beatNow();
+        }
+    }
+
+    private void checkDisks(long nowMs, long runningMs) {
+        if (latency.startProbe(runningMs)) {
+            sources.disks().run().onComplete(done -> {
+                if (done.failed() && !isStopped) {
+                    LOG.error("node={} cannot probe its disks", nodeId, done.cause());
+                }
+                latency.probed(done.succeeded() ? done.result() : 0, clock.at(SteadyClock.nowMs()));
+            });
+        }
+        boolean withdraws = latency.shouldWithdraw(
+                () -> reports.hasHealthyMajority(voters, DiskLatency.HEALTHY_MS, nowMs), runningMs);
+        if (withdraws || isWithdrawn) {
+            holder.withdraw(nowMs);
+            expiresMs = LeaseHolder.NEVER;
+        }
+        if (withdraws != isWithdrawn) {
+            isWithdrawn = withdraws;
+            beatNow();
+            // The log file may be on the same disk, so this thread must not wait for it.
+            vertx.executeBlocking(() -> logDisk(withdraws), false);
+        }
+    }
+
+    private boolean logDisk(boolean hangs) {
+        if (hangs) {
+            LOG.warn(
+                    "node={} gives up its roles, because the disk of {} does not respond",
+                    nodeId,
+                    sources.disks().suspect());
+        } else {
+            LOG.info("node={} returns, because its disks respond again", nodeId);
+        }
+        return hangs;
+    }
+
+    private void checkLease() {
+        int before = roundsWithoutLease;
+        roundsWithoutLease = isHeld() ? 0 : Math.min(LOST_ROUNDS, before + 1);
+        if (roundsWithoutLease == LOST_ROUNDS && before < LOST_ROUNDS && !isWithdrawn) {
+            LOG.info("node={} has lost its lease: it cannot reach the controller and a majority of the voters", nodeId);
+        } else if (roundsWithoutLease == 0 && before == LOST_ROUNDS) {
+            LOG.info("node={} has its lease again", nodeId);
+        }
+    }
+
+    private void checkDemotion() {
+        Optional<Demotion> now = Demotion.of(nodeId, images.image());
+        if (!now.equals(demotion)) {
+            demotion = now;
+            now.ifPresentOrElse(
+                    it -> LOG.warn(
+                            "node={} is demoted, because {}; a sync in {} takes {} ms, unreachable nodes: {}",
+                            nodeId,
+                            it.description(),
+                            sources.disks().suspect(),
+                            latency.typicalMs(),
+                            unreachable),
+                    () -> LOG.info("node={} is no longer demoted", nodeId));
+        }
+    }
+
+    private void beatNow() {
+        if (heartbeat != null) {
+            heartbeat.beatNow();
+        }
+    }
+
+    private void pingAll() {
+        long sentMs = SteadyClock.nowMs();
+        long runningMs = clock.at(sentMs);
+        voters = log.voterIds();
+        Ping ping = new Ping(nodeId, heartbeat == null ? -1 : heartbeat.brokerEpoch(), isWithdrawn);
+        LeaseHolder.Accepted before = holder.heartbeat();
+        for (int node : schedule.nextRound(images.image(), voters, it -> grants.hears(it, runningMs), runningMs)) {
+            // A failed ping needs no handling: the lease expires, and the schedule counts the node as unreachable.
+            channel.ask(node, ping, LeaseGrants.MAX_LEASE_MS).onSuccess(reply -> answered(node, sentMs, before, reply));
+        }
+        answered(nodeId, sentMs, before, answer(ping));
+    }
+
+    private void answered(int node, long sentMs, LeaseHolder.Accepted before, Ping.Reply reply) {
+        schedule.answered(node);
+        if (isStopped || !voters.contains(node) || !reply.voters().equals(voters)) {
+            return;
+        }
+        long nowMs = SteadyClock.nowMs();
+        reports.add(node, sentMs, reply);
+        if (!isWithdrawn && holder.granted(node, sentMs, before, reply, nowMs)) {
+            beatNow();
+        }
+        expiresMs = holder.expiresMs(voters);
+        reply.missing().forEach((other, brokerEpoch) -> {
+            if (other != nodeId) {
+                reports.missing(other, brokerEpoch, voters, log.term(), nowMs).ifPresent(this::act);
+            }
+        });
+    }
+
+    private void act(VoterReports.Missing missing) {
+        int controllerId = images.image().controllerId();
+        if (controllerId == nodeId) {
+            controller.missed(missing);
+        } else if (controllerId == missing.nodeId() && !isWithdrawn) {
+            log.replaceLeader(controllerId);
+        }
+    }
+}
