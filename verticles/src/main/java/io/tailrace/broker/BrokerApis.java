@@ -130,7 +130,7 @@ final class BrokerApis {
                 new ArrayList<>(data(config, bus, transactions, producerIds, metadata, authorizer, schemas, racks));
         apis.addAll(admin(config, metadata, live, gatekeeper.mutations(), authorizer));
         apis.addAll(access(gatekeeper.hasRules(), metadata, authorizer));
-        GroupCoordinators groups = new GroupCoordinators(bus, view, nodeId);
+        GroupCoordinators groups = new GroupCoordinators(bus, view, nodeId, metadata.lease());
         CoordinatorTopics topics = new CoordinatorTopics(view, metadata.controller(), config.internalTopics());
         apis.addAll(transactions(bus, transactions, producerIds, topics, groups, view, authorizer));
         ShareStates shares = new ShareStates(nodeId, bus, view, nodes);

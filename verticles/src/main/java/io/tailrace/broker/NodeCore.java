@@ -318,7 +318,7 @@ public final class NodeCore {
                 metadata.properties()::layers,
                 nodeId,
                 nodes,
-                new GroupCoordinators(bus, view, nodeId),
+                new GroupCoordinators(bus, view, nodeId, metadata.lease()),
                 rules);
         return new TransactionCoordinatorVerticle(
                 transactionDeps,

@@ -43,6 +43,36 @@ class LeaderFollowersTest {
     }
 
     @Test
+    void acknowledgesOnlyCommittedRecordsWithoutTheLease() {
+        elect(0, List.of(1, 2), 0);
+        step(new LeaderEvent.LeaseChanged<>(false));
+        step(new Staged<>("a", (short) 1, 3));
+        step(new Staged<>("b", (short) 1, 5));
+        logEnd = 5;
+
+        assertThat(step(new Synced<>(5))).isEmpty();
+        assertThat(fetch(2, 3)).containsExactly(new AdvanceHighWatermark<>(3), new Acknowledge<>("a"));
+        assertThat(step(new LeaderEvent.LeaseChanged<>(true))).containsExactly(new Acknowledge<>("b"));
+    }
+
+    @Test
+    void storesNoRetriesWhileItIsCutOff() {
+        elect(0, List.of(1, 2), 0);
+        step(new LeaderEvent.LeaseChanged<>(false));
+        step(new Staged<>("a", ALL, 3));
+        append(3);
+
+        assertThat(step(new LeaderEvent.Abandoned<>("a")))
+                .containsExactly(new LeaderEffect.Refuse<>("a", Errors.NOT_LEADER_OR_FOLLOWER));
+        assertThat(step(new LeaderEvent.AppendRequested<>("retry", ALL, -1)))
+                .containsExactly(new LeaderEffect.Refuse<>("retry", Errors.NOT_LEADER_OR_FOLLOWER));
+
+        fetch(2, 3);
+        assertThat(step(new LeaderEvent.AppendRequested<>("b", ALL, -1)))
+                .containsExactly(new LeaderEffect.Append<>("b"));
+    }
+
+    @Test
     void waitsForItsOwnDiskToo() {
         elect(0, List.of(1, 2), 0);
         step(new Staged<>("a", ALL, 3));

@@ -9,6 +9,7 @@ import io.tailrace.cluster.bus.GroupReply;
 import io.tailrace.cluster.group.GroupRequest;
 import io.tailrace.cluster.group.KafkaRequest;
 import io.tailrace.cluster.group.OffsetRequest;
+import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -35,11 +36,13 @@ public final class GroupCoordinators {
     private final Bus bus;
     private final MetadataView metadata;
     private final int nodeId;
+    private final Lease lease;
 
-    public GroupCoordinators(Bus bus, MetadataView metadata, int nodeId) {
+    public GroupCoordinators(Bus bus, MetadataView metadata, int nodeId, Lease lease) {
         this.bus = bus;
         this.metadata = metadata;
         this.nodeId = nodeId;
+        this.lease = lease;
     }
 
     /** Returns the partition of a group, as Kafka computes it. */
@@ -70,10 +73,13 @@ public final class GroupCoordinators {
         return ask(context, groupId, request, topic -> false);
     }
 
-    /** Sends a request to the coordinator of its group. */
+    /**
+     * Sends a request to the coordinator of its group. A node that has lost its lease sends members away, because it
+     * would keep answering their heartbeats while its successor expels them.
+     */
     public Future<GroupReply> ask(GroupRequest request) {
         Optional<TopicImage> topic = metadata.image().topic(Topic.GROUP_METADATA_TOPIC_NAME);
-        if (topic.isEmpty() || topic.get().partitions().isEmpty()) {
+        if (topic.isEmpty() || topic.get().partitions().isEmpty() || lease.isLost()) {
             return NOT_HERE;
         }
         List<PartitionImage> partitions = topic.get().partitions();

@@ -6,6 +6,7 @@ import io.tailrace.broker.request.ApiRegistry;
 import io.tailrace.broker.request.BrokerFeatures;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.NodeIdentity;
+import io.tailrace.broker.request.NodeState;
 import io.tailrace.broker.request.RequestContext;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -37,10 +38,13 @@ final class ListenerFixture implements AutoCloseable {
     private final int port;
     private final List<RawClient> clients = new ArrayList<>();
 
+    volatile NodeState nodeState = NodeState.SERVING;
+
     private ListenerFixture(ListenerConfig config, ListenerDependencies deps, List<KafkaApi<?>> apis) {
         budget = deps.memory().frames();
         counts = deps.counts();
-        ApiRegistry registry = ApiRegistry.of(apis, () -> FEATURES, () -> new NodeIdentity("this-cluster", 7));
+        ApiRegistry registry = ApiRegistry.of(
+                apis, () -> FEATURES, () -> new NodeIdentity("this-cluster", 7), closed -> {}, () -> nodeState);
         listener = new KafkaListener(vertx, config, registry, deps);
         port = await(listener.listen());
     }

@@ -79,7 +79,7 @@ final class OffsetFetchApiTest {
             replies.flush();
         });
         return new OffsetFetchApi(
-                new GroupCoordinators(bus, controller, ControllerAtHand.NODE),
+                new GroupCoordinators(bus, controller, ControllerAtHand.NODE, () -> true),
                 controller,
                 Authorizer.allowAll(),
                 () -> true);

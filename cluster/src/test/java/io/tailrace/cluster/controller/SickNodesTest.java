@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.controller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.cluster.controller.ControllerConfig.Liveness;
+import io.tailrace.cluster.controller.ControllerConfig.TopicDefaults;
+import io.tailrace.cluster.liveness.VoterReports;
+import io.tailrace.cluster.metadata.ConfigPolicy;
+import io.tailrace.cluster.metadata.ControllerReply.HeartbeatTaken;
+import io.tailrace.cluster.metadata.ControllerRequest.BrokerHeartbeat;
+import io.tailrace.cluster.metadata.Demotion;
+import io.tailrace.cluster.metadata.NodeHealth;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The controller's decisions about nodes that are silent, slow or half connected. Node 1 is the controller. */
+class SickNodesTest {
+
+    private static final NodeHealth HEALTHY = new NodeHealth(2, List.of());
+    private static final NodeHealth SLOW = new NodeHealth(400, List.of());
+    private static final Map<String, Short> CURRENT_RELEASE = Map.of(NodeHealth.FEATURE, (short) 1);
+
+    /** Covers {@link Demotions#PERIOD_MS}, with some checks to spare. */
+    private static final long A_WHILE_MS = 2 * Demotions.PERIOD_MS;
+
+    private final Map<Integer, NodeHealth> health = new HashMap<>();
+    private ControllerHarness harness;
+
+    @BeforeEach
+    void start() {
+        start(true);
+    }
+
+    private void start(boolean demotes) {
+        Liveness liveness = new Liveness(6_000, 3_000, true, 4_000, 0, demotes);
+        harness = ControllerHarness.leading(
+                        new ControllerConfig(
+                                ControllerHarness.NODE,
+                                ControllerHarness.CLUSTER,
+                                new TopicDefaults(1, 1, true),
+                                Map.of(),
+                                Optional.empty(),
+                                liveness),
+                        ConfigPolicy.permissive())
+                .withNodes("a", "a");
+        pass(2_000);
+    }
+
+    @Test
+    void fencesANodeThatAMajorityMisses() {
+        harness.place(2, 3, 2, 1);
+
+        miss(3, harness.nowMs + 1, 1);
+
+        assertThat(harness.broker(3).fenced()).isTrue();
+        assertThat(harness.partition().leader()).isEqualTo(2);
+    }
+
+    @Test
+    void ignoresAReportThatIsOlderThanTheLastHeartbeatOrTheTerm() {
+        miss(3, harness.nowMs, 1);
+        miss(3, harness.nowMs + 1, 0);
+
+        assertThat(harness.broker(3).fenced()).isFalse();
+    }
+
+    @Test
+    void usesNeitherLeasesNorReportsBesideAnEarlierRelease() {
+        assertThat(beat(3).leaseTerm()).isEqualTo(1);
+        harness.ask(new BrokerHeartbeat(
+                2, harness.broker(2).epoch(), harness.published().version(), false, false, Map.of()));
+
+        assertThat(beat(3).leaseTerm()).isZero();
+        miss(3, harness.nowMs + 1, 1);
+        assertThat(harness.broker(3).fenced()).isFalse();
+    }
+
+    @Test
+    void keepsANodeFencedThatItCannotReach() {
+        miss(3, harness.nowMs + 1, 1);
+        health.put(1, new NodeHealth(2, List.of(3)));
+        pass(A_WHILE_MS);
+        assertThat(harness.broker(3).fenced()).isTrue();
+
+        health.clear();
+        pass(2_000);
+        assertThat(harness.broker(3).fenced()).isFalse();
+    }
+
+    @Test
+    void demotesASlowNodeUntilItHasRecovered() {
+        harness.place(1, 3, 2, 1);
+        health.put(3, SLOW);
+        pass(Demotions.PERIOD_MS / 2);
+        assertThat(demotion(3)).isEmpty();
+
+        pass(A_WHILE_MS);
+        assertThat(demotion(3)).contains(Demotion.SLOW_DISK);
+        assertThat(harness.partition().leader()).isEqualTo(2);
+        assertThat(harness.partition().isr()).containsExactlyInAnyOrder(1, 2);
+
+        health.clear();
+        pass(A_WHILE_MS);
+        assertThat(demotion(3)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, 3, 2", "1, 2, 2", "1, 1, 3"})
+    void keepsASlowReplicaInSyncIfThePartitionNeedsIt(int minInSync, int replicas, int leader) {
+        harness.place(minInSync, List.of(3, 2, 1).subList(0, replicas).toArray(Integer[]::new));
+        health.put(3, SLOW);
+
+        pass(A_WHILE_MS);
+
+        assertThat(harness.partition().isr()).hasSize(replicas);
+        assertThat(harness.partition().leader()).isEqualTo(leader);
+    }
+
+    @Test
+    void demotesNobodyIfAnotherDiskIsAboutAsSlow() {
+        health.putAll(Map.of(2, new NodeHealth(300, List.of()), 3, new NodeHealth(900, List.of())));
+
+        pass(A_WHILE_MS);
+
+        assertThat(Demotions.demoted(harness.published())).isEmpty();
+    }
+
+    @Test
+    void demotesNobodyIfThatIsTurnedOff() {
+        start(false);
+        health.put(3, SLOW);
+
+        pass(A_WHILE_MS);
+
+        assertThat(demotion(3)).isEmpty();
+    }
+
+    @Test
+    void demotesOneEndOfABrokenLinkOnceBothReportIt() {
+        health.put(2, new NodeHealth(2, List.of(3)));
+        pass(A_WHILE_MS);
+        assertThat(Demotions.demoted(harness.published())).isEmpty();
+
+        health.put(3, new NodeHealth(2, List.of(2)));
+        pass(A_WHILE_MS);
+        assertThat(demotion(3)).contains(Demotion.BROKEN_LINK);
+        assertThat(demotion(2)).isEmpty();
+    }
+
+    @Test
+    void endsADemotionWhenAnotherNodeWaitsToStop() {
+        harness.place(2, 3, 2, 1);
+        health.put(3, SLOW);
+        pass(A_WHILE_MS);
+
+        harness.ask(new BrokerHeartbeat(
+                2, harness.broker(2).epoch(), harness.published().version(), false, true, CURRENT_RELEASE));
+        tick();
+
+        assertThat(demotion(3)).isEmpty();
+    }
+
+    private Optional<Demotion> demotion(int node) {
+        return Demotion.of(node, harness.published());
+    }
+
+    private void miss(int node, long askedMs, long term) {
+        harness.step(new ControllerEvent.Missed(
+                new VoterReports.Missing(node, harness.broker(node).epoch(), askedMs, term)));
+        harness.commitAll();
+    }
+
+    private void pass(long durationMs) {
+        for (long endMs = harness.nowMs + durationMs; harness.nowMs < endMs; ) {
+            harness.nowMs += 2_000;
+            List.of(1, 2, 3).forEach(this::beat);
+            tick();
+        }
+    }
+
+    private void tick() {
+        harness.step(new ControllerEvent.Ticked());
+        harness.commitAll();
+    }
+
+    private HeartbeatTaken beat(int node) {
+        return (HeartbeatTaken) harness.ask(new BrokerHeartbeat(
+                node,
+                harness.broker(node).epoch(),
+                harness.published().version(),
+                false,
+                false,
+                CURRENT_RELEASE,
+                Optional.empty(),
+                Optional.of(health.getOrDefault(node, HEALTHY))));
+    }
+}

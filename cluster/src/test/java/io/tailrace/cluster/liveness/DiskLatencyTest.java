@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.liveness;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class DiskLatencyTest {
+
+    private final DiskLatency latency = new DiskLatency();
+
+    @Test
+    void withdrawsWhileAProbeHangsAndReturnsAfterAQuickOne() {
+        assertThat(latency.startProbe(0)).isTrue();
+        assertThat(latency.shouldWithdraw(() -> true, 3_900)).isFalse();
+        assertThat(latency.shouldWithdraw(() -> true, 4_000)).isTrue();
+        assertThat(latency.startProbe(4_000)).isFalse();
+        assertThat(latency.shouldWithdraw(() -> false, 9_000)).isTrue();
+
+        latency.probed(10_000, 10_000);
+        assertThat(latency.shouldWithdraw(() -> true, 10_000)).isTrue();
+
+        assertThat(latency.startProbe(10_250)).isTrue();
+        latency.probed(3, 10_253);
+        assertThat(latency.shouldWithdraw(() -> true, 10_500)).isFalse();
+    }
+
+    @Test
+    void staysIfTheOtherDisksAreNoBetter() {
+        latency.startProbe(0);
+
+        assertThat(latency.shouldWithdraw(() -> false, 60_000)).isFalse();
+    }
+
+    @Test
+    void takesNeitherAPauseOfTheProcessNorOneSlowProbeForASlowDisk() {
+        latency.startProbe(0);
+        latency.probed(30_000, 500);
+
+        assertThat(latency.currentMs(500)).isEqualTo(500);
+        assertThat(latency.typicalMs()).isZero();
+    }
+}

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.liveness;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.cluster.liveness.LeaseHolder.Accepted;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class LeaseHolderTest {
+
+    private static final List<Integer> VOTERS = List.of(1, 2, 3);
+    private static final long TERM = 7;
+
+    private final LeaseHolder holder = new LeaseHolder(3_000);
+
+    @BeforeEach
+    void acquire() {
+        ping(0, TERM, 1, 2, 3);
+        holder.accepted(new Accepted(10, TERM));
+        ping(100, TERM, 1, 2, 3);
+    }
+
+    @Test
+    void lastsAsLongAsTheGrantsOfAMajority() {
+        ping(300, TERM, 1);
+        assertThat(holder.expiresMs(VOTERS)).isEqualTo(1_000);
+
+        ping(500, TERM, 2);
+        assertThat(holder.expiresMs(VOTERS)).isEqualTo(1_200);
+        assertThat(holder.expiresMs(List.of(1, 2, 3, 4))).isEqualTo(1_000);
+    }
+
+    @Test
+    void endsWithTheSessionAlthoughTheVotersRespond() {
+        for (long nowMs = 500; nowMs < 5_000; nowMs += 500) {
+            ping(nowMs, TERM, 1, 2, 3);
+        }
+
+        assertThat(holder.expiresMs(VOTERS)).isEqualTo(3_010);
+    }
+
+    @Test
+    void needsANewHeartbeatAfterAGap() {
+        ping(1_500, TERM, 1, 2, 3);
+        holder.accepted(new Accepted(1_400, TERM));
+        ping(1_600, TERM, 1, 2, 3);
+        assertThat(holder.expiresMs(VOTERS)).isEqualTo(1_000);
+        assertThat(holder.needsHeartbeat(1_600)).isTrue();
+
+        holder.accepted(new Accepted(1_650, TERM));
+        ping(1_700, TERM, 1, 2, 3);
+        assertThat(holder.expiresMs(VOTERS)).isEqualTo(2_600);
+        assertThat(holder.needsHeartbeat(1_700)).isFalse();
+    }
+
+    @Test
+    void isNotRenewedByAControllerThatWasReplaced() {
+        holder.accepted(new Accepted(200, TERM));
+        ping(300, TERM, 1);
+        ping(300, TERM + 1, 2, 3);
+
+        assertThat(holder.expiresMs(VOTERS)).isEqualTo(1_000);
+    }
+
+    @Test
+    void isNotRestoredByResponsesToRequestsFromBeforeItsWithdrawal() {
+        holder.withdraw(400);
+        holder.accepted(new Accepted(300, TERM));
+        ping(350, TERM, 1, 2, 3);
+
+        assertThat(holder.expiresMs(VOTERS)).isNegative();
+    }
+
+    @Test
+    void restsOnHeartbeatsAloneBesideAnEarlierRelease() {
+        holder.accepted(new Accepted(5_000, 0));
+
+        assertThat(holder.expiresMs(VOTERS)).isEqualTo(8_000);
+    }
+
+    private void ping(long sentMs, long term, int... voters) {
+        for (int voter : voters) {
+            holder.granted(
+                    voter, sentMs, holder.heartbeat(), new Ping.Reply(term, VOTERS, 900, Map.of(), 0), sentMs + 1);
+        }
+    }
+}

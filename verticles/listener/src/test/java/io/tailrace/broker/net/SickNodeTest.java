@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.net;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.request.KafkaApi;
+import io.tailrace.broker.request.NodeState;
+import io.tailrace.broker.request.RequestContext;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.io.IOException;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A sick node closes connections, so that clients ask the other nodes. */
+class SickNodeTest {
+
+    private static final short VERSION = 12;
+
+    /** Answers a request for all topics at once, and never answers any other. */
+    private static final class MetadataApi implements KafkaApi<MetadataRequestData> {
+        @Override
+        public ApiKeys key() {
+            return ApiKeys.METADATA;
+        }
+
+        @Override
+        public Future<MetadataResponseData> handle(RequestContext context, MetadataRequestData request) {
+            return request.topics() == null
+                    ? Future.succeededFuture(new MetadataResponseData())
+                    : Promise.<MetadataResponseData>promise().future();
+        }
+    }
+
+    private final ListenerFixture node = ListenerFixture.start(new MetadataApi());
+
+    @AfterEach
+    void stop() {
+        node.close();
+    }
+
+    @Test
+    void disconnectsAClientThatKeepsAskingAStaleNode() throws IOException {
+        RawClient client = node.connect();
+        askForLeaders(client, 10);
+
+        node.nodeState = NodeState.STALE;
+        askForLeaders(client, 3);
+        client.send(ApiKeys.METADATA, VERSION, 0, new MetadataRequestData().setTopics(null));
+
+        assertThat(client.isHungUpOn()).isTrue();
+        askForLeaders(node.connect(), 1);
+    }
+
+    @Test
+    void disconnectsAClientThatWaitsForAStalledNode() throws IOException {
+        RawClient client = node.connect();
+        client.send(ApiKeys.METADATA, VERSION, 0, new MetadataRequestData());
+
+        node.nodeState = NodeState.STALLED;
+
+        assertThat(client.isHungUpOn()).isTrue();
+    }
+
+    private static void askForLeaders(RawClient client, int times) throws IOException {
+        for (int id = 0; id < times; id++) {
+            client.send(ApiKeys.METADATA, VERSION, id, new MetadataRequestData().setTopics(null));
+            assertThat(client.receive().getInt()).isEqualTo(id);
+        }
+    }
+}
