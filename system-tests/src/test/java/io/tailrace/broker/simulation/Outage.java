@@ -26,6 +26,7 @@ final class Outage {
 
     private static final long WARM_UP_MS = 4_000;
     private static final long MEASUREMENT_MS = 10_000;
+    private static final long MAX_STALL_MS = 12_000;
     private static final long CHECK_INTERVAL_MS = 50;
 
     /** Generous, because a scripted client may ask the sick node for metadata again and again, and waits 10 s each time. */
@@ -60,23 +61,41 @@ final class Outage {
     /** Completes when the node is back in sync. */
     Future<?> run() {
         writers.forEach(writer -> writer.run(() -> !isOver));
-        return scheduler.sleep(WARM_UP_MS).compose(warm -> {
-            writers.forEach(TimedWriter::takeBaseline);
-            watchInSyncSets(cluster.image());
-            Runnable repair = begin(victim());
-            isLasting = true;
-            return scheduler
-                    .sleep(scenario.durationMs())
-                    .compose(settled -> requireProgress())
-                    .compose(served -> {
-                        scheduler.log("REPAIR");
-                        isLasting = false;
-                        repair.run();
-                        return scheduler.sleep(WARM_UP_MS); // a leader that has stalled could now blame its followers
-                    })
-                    .compose(repaired -> until("the node does not return", RETURN_TIMEOUT_MS, cluster::defects))
-                    .onSuccess(returned -> isOver = true);
-        });
+        watchInSyncSets(cluster.image());
+        return scheduler
+                .sleep(WARM_UP_MS)
+                .onSuccess(warm -> writers.forEach(TimedWriter::takeBaseline))
+                .compose(
+                        warm -> scenario.kind() == Scenario.Kind.HUNG_DISK ? stall(victim()) : Future.succeededFuture())
+                .compose(healthy -> last(begin(victim())))
+                .onSuccess(returned -> isOver = true);
+    }
+
+    /** Blocks a disk so briefly that its node may still lead afterwards. It must not blame its followers then. */
+    private Future<Void> stall(Host victim) {
+        long durationMs = MAX_STALL_MS / 3 + random.nextLong(2 * MAX_STALL_MS / 3);
+        scheduler.log("STALL at node " + victim.id() + " for " + durationMs + " ms");
+        suspects.add(victim.id());
+        Runnable repair = victim.disk().hang(true);
+        return scheduler.sleep(durationMs).compose(over -> end(repair));
+    }
+
+    private Future<Void> last(Runnable repair) {
+        isLasting = true;
+        return scheduler
+                .sleep(scenario.durationMs())
+                .compose(settled -> requireProgress())
+                .compose(served -> end(repair));
+    }
+
+    private Future<Void> end(Runnable repair) {
+        scheduler.log("REPAIR");
+        isLasting = false;
+        repair.run();
+        return scheduler
+                .sleep(WARM_UP_MS)
+                .compose(repaired -> until("the node does not return", RETURN_TIMEOUT_MS, cluster::defects))
+                .onSuccess(returned -> suspects.clear());
     }
 
     private Host victim() {

@@ -365,11 +365,17 @@ public final class Simulation {
                     .flatMap(String::lines)
                     .filter(problem -> problem.contains("tailrace backup clear"))
                     .toList();
-            if (!incidents.isEmpty() && incidents.stream().allMatch(cluster.storeFaults::explains)) {
+            if (!incidents.isEmpty() && incidents.stream().allMatch(this::isExplained)) {
                 operator.dismissBackupIncidents();
             }
             return problems;
         });
+    }
+
+    /** The tombstones of a run expire faster than the backup takes its points, which the backup rightly reports. */
+    private boolean isExplained(String incident) {
+        return cluster.storeFaults.explains(incident)
+                || (cluster.plan.has(Feature.COMPACTION) && incident.contains("Raise its delete.retention.ms"));
     }
 
     private List<String> problems() {

@@ -4,7 +4,9 @@ package io.tailrace.broker.simulation;
 import io.tailrace.broker.simulation.platform.Scheduler;
 import io.vertx.core.Future;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
@@ -31,6 +33,10 @@ final class TimedWriter {
     private final Client client;
     private final TopicPartition partition;
     private final List<Long> latenciesMs = new ArrayList<>();
+
+    /** The nodes with a request in flight. */
+    private final Set<Integer> awaitedNodes = new HashSet<>();
+
     private long healthyMedianMs;
     private long lastAcknowledgedMs;
     private long longestGapMs;
@@ -48,15 +54,15 @@ final class TimedWriter {
 
     void run(BooleanSupplier condition) {
         if (condition.getAsBoolean()) {
-            write().onComplete(done -> scheduler.afterMs(PAUSE_MS, () -> run(condition)));
+            int leader = cluster.imageOf(partition).leader();
+            if (leader >= 0 && awaitedNodes.add(leader)) {
+                write(leader).onComplete(done -> awaitedNodes.remove(leader));
+            }
+            scheduler.afterMs(PAUSE_MS, () -> run(condition));
         }
     }
 
-    private Future<?> write() {
-        int leader = cluster.imageOf(partition).leader();
-        if (leader < 0) {
-            return Future.succeededFuture();
-        }
+    private Future<?> write(int leader) {
         long beganMs = scheduler.nowMs();
         return client.produceAt(leader, partition, newBatch(scheduler), -1).onSuccess(error -> {
             if (error == Errors.NONE) {
