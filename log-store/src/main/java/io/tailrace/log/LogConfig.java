@@ -79,7 +79,7 @@ public record LogConfig(
     /**
      * Compaction settings.
      *
-     * @param compacts whether {@code cleanup.policy} contains {@code compact}
+     * @param compacts whether the cleaner works on the log, as it does if {@code cleanup.policy} contains {@code compact}
      * @param deleteRetentionMs how long tombstones and transaction markers are kept after the first pass that could
      *     drop them
      * @param minLagMs younger records are not compacted
@@ -87,7 +87,32 @@ public record LogConfig(
      * @param minDirtyRatio the uncompacted fraction of the log that triggers compaction
      */
     public record CompactionConfig(
-            boolean compacts, long deleteRetentionMs, long minLagMs, long maxLagMs, double minDirtyRatio) {}
+            boolean compacts,
+            long deleteRetentionMs,
+            long minLagMs,
+            long maxLagMs,
+            double minDirtyRatio,
+            Superseding superseding) {
+
+        public CompactionConfig(
+                boolean compacts, long deleteRetentionMs, long minLagMs, long maxLagMs, double minDirtyRatio) {
+            this(compacts, deleteRetentionMs, minLagMs, maxLagMs, minDirtyRatio, Superseding.ALL);
+        }
+    }
+
+    /** The records that make compaction remove the earlier records of their key. */
+    public enum Superseding {
+        ALL,
+        /** All records except those with a value of zero bytes. */
+        ALL_BUT_EMPTY,
+        /** Only tombstones, so a key keeps all its records until it is deleted. */
+        TOMBSTONES;
+
+        /** @param valueBytes negative for a tombstone */
+        public boolean includes(long valueBytes) {
+            return this == ALL || valueBytes < 0 || this == ALL_BUT_EMPTY && valueBytes > 0;
+        }
+    }
 
     /**
      * Limits on appended records.
@@ -203,6 +228,18 @@ public record LogConfig(
 
     public LogConfig withFlush(FlushConfig changed) {
         return new LogConfig(segments, changed, retention, compaction, records, compression, replication);
+    }
+
+    /** Returns this configuration with compaction turned on. */
+    public LogConfig withCompaction(Superseding superseding) {
+        CompactionConfig changed = new CompactionConfig(
+                true,
+                compaction.deleteRetentionMs,
+                compaction.minLagMs,
+                compaction.maxLagMs,
+                compaction.minDirtyRatio,
+                superseding);
+        return new LogConfig(segments, flush, retention, changed, records, compression, replication);
     }
 
     public LogConfig withRecords(RecordConfig changed) {

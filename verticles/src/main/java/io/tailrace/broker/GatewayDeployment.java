@@ -203,9 +203,10 @@ final class GatewayDeployment {
                         keys,
                         calls,
                         config.topics().autoCreate(),
-                        topic -> TopicConfigs.logConfig(properties.layers(metadata.image()), topic.configs())
-                                .compaction()
-                                .compacts(),
+                        config.explicit().containsKey("num.partitions")
+                                ? config.topics().partitions()
+                                : DurableStreams.DEFAULT_PARTITIONS,
+                        topic -> TopicConfigs.logConfig(properties.layers(metadata.image()), topic.configs()),
                         meters::replied));
         meters.watch(streams::waitingReads, streams::cacheBytes);
         ((VertxInternal) vertx).createEventLoopContext().runOnContext(here -> calls.serve(streams));
@@ -242,7 +243,8 @@ final class GatewayDeployment {
     Future<Void> stop() {
         String id = deployed.get();
         Followers running = followers.getAndSet(null);
-        return (id == null ? Future.<Void>succeededFuture() : vertx.undeploy(id))
+        return (running == null ? Future.<Void>succeededFuture() : running.streams.drain())
+                .compose(drained -> id == null ? Future.<Void>succeededFuture() : vertx.undeploy(id))
                 .eventually(() -> running == null ? Future.succeededFuture() : running.close());
     }
 

@@ -20,6 +20,7 @@ import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.Recall;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.log.LogConfig;
+import io.tailrace.log.LogConfig.Superseding;
 import io.tailrace.log.TopicSettings;
 import java.util.HashMap;
 import java.util.List;
@@ -103,7 +104,18 @@ public final class TopicConfigs {
                 settings.put(key.name, value);
             }
         }
-        return LogConfig.from(settings);
+        LogConfig config = LogConfig.from(settings);
+        return StreamTopics.isEnabled(overrides) ? forStreams(config, overrides) : config;
+    }
+
+    private static LogConfig forStreams(LogConfig config, Map<String, String> overrides) {
+        if (config.compaction().compacts()) {
+            // The empty record that closes a stream must not replace its last message.
+            return config.withCompaction(Superseding.ALL_BUT_EMPTY);
+        }
+        boolean isTiered = Boolean.parseBoolean(
+                overrides.getOrDefault(REMOTE_LOG_STORAGE_ENABLE_CONFIG, "").strip());
+        return StreamTopics.isVersion2(overrides) && !isTiered ? config.withCompaction(Superseding.TOMBSTONES) : config;
     }
 
     /**
@@ -144,8 +156,29 @@ public final class TopicConfigs {
                         "The racks in which the topic's leaders should be, in order of preference.");
     }
 
+    private static ConfigSchema.Builder addStreamKeys(ConfigSchema.Builder keys) {
+        return keys.defineInternal(
+                        StreamTopics.KEY,
+                        BOOLEAN,
+                        false,
+                        null,
+                        "Whether each key is a durable stream. The topic then accepts no other writes, and no more partitions.")
+                .defineInternal(
+                        StreamTopics.PUBLIC_KEY,
+                        BOOLEAN,
+                        false,
+                        null,
+                        "Whether anybody may read the topic's streams over HTTP without a login, and shared caches may store them.")
+                .defineInternal(
+                        StreamTopics.FEATURE,
+                        STRING,
+                        "1",
+                        ConfigDef.ValidString.in("1", "2"),
+                        "With 2, the offsets of a new stream identify it, and the records of deleted and expired streams are removed.");
+    }
+
     private static ConfigSchema schema() {
-        return addReplicaKeys(ConfigSchema.builder(SchemaSettings.addTo(TopicSettings.definition())))
+        return addStreamKeys(addReplicaKeys(ConfigSchema.builder(SchemaSettings.addTo(TopicSettings.definition()))))
                 .define(
                         ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG,
                         BOOLEAN,
@@ -194,12 +227,6 @@ public final class TopicConfigs {
                         false,
                         null,
                         "Has no effect: all in-sync replicas sync a batch before it is committed.")
-                .defineInternal(
-                        StreamTopics.KEY,
-                        BOOLEAN,
-                        false,
-                        null,
-                        "Whether each key is a durable stream. The topic then accepts no other writes, and no more partitions.")
                 .defineInternal(
                         WantedReplicas.KEY,
                         STRING,

@@ -8,6 +8,8 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.ControllerRequest.Downgrade;
+import io.tailrace.cluster.metadata.ControllerRequest.FeatureUpdate;
 import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.Outcome;
@@ -69,6 +71,13 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
     }
 
     private Outcome checkStreams(ConfigTarget topic, Map<String, String> overrides, ClusterImage image) {
+        if (StreamTopics.isVersion2(overrides) && !StreamTopics.isVersion2(image.configs(topic))) {
+            Outcome nodes = features.checkNodes(
+                    new FeatureUpdate(StreamTopics.FEATURE, StreamTopics.VERSION_2, Downgrade.NOT_ALLOWED), image);
+            if (!nodes.isOk()) {
+                return Outcome.refused(Errors.INVALID_CONFIG, StreamTopics.FEATURE + " must be 1. " + nodes.message());
+            }
+        }
         if (!StreamTopics.isEnabled(overrides) || StreamTopics.isEnabled(image.configs(topic))) {
             return Outcome.ok();
         }

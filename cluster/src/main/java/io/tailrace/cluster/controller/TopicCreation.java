@@ -11,10 +11,12 @@ import io.tailrace.cluster.metadata.ControllerReply.CreatedTopic;
 import io.tailrace.cluster.metadata.ControllerReply.TopicsCreated;
 import io.tailrace.cluster.metadata.ControllerRequest.CreateTopics;
 import io.tailrace.cluster.metadata.ControllerRequest.NewTopic;
+import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.MetadataRecord.TopicCreated;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.StreamTopics;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -93,6 +95,7 @@ final class TopicCreation {
         if (!allowed.isOk()) {
             return CreatedTopic.refused(topic.name(), allowed);
         }
+        configs.putAll(streamDefaults(topic.name(), configs, draft.image()));
         Uuid id = ids.next();
         while (draft.image().topicNames().containsKey(id)) {
             id = ids.next();
@@ -121,6 +124,16 @@ final class TopicCreation {
                         assignment.partitions.get(0).replicas().size(),
                         configs)
                 : CreatedTopic.refused(topic.name(), written);
+    }
+
+    /** A mirrored or restored topic keeps the configs of its original, and a cluster with older nodes its old defaults. */
+    private Map<String, String> streamDefaults(String name, Map<String, String> requested, ClusterImage image) {
+        if (!StreamTopics.isEnabled(requested)
+                || !ImportState.ofUsers(requested).equals(requested)) {
+            return Map.of();
+        }
+        Map<String, String> configs = StreamTopics.withDefaults(requested);
+        return checks.check(ConfigTarget.topic(name), configs, image).isOk() ? configs : Map.of();
     }
 
     private Optional<Outcome> nameDefect(String name, ClusterImage image) {

@@ -28,6 +28,20 @@ class StreamTopicsTest {
         assertThat(create("_schemas").message()).contains("internal");
     }
 
+    @Test
+    void aNewTopicKeepsItsStreamsWholeOnceAllNodesCanFreeTheirSpace() {
+        heartbeat(2, Map.of(StreamTopics.FEATURE, StreamTopics.VERSION_2));
+        heartbeat(3, Map.of(StreamTopics.FEATURE, (short) 1));
+        create("mixed");
+        heartbeat(3, Map.of(StreamTopics.FEATURE, StreamTopics.VERSION_2));
+        create("upgraded");
+
+        assertThat(harness.published().topics().get("mixed").configs()).containsOnlyKeys(StreamTopics.KEY);
+        assertThat(harness.published().topics().get("upgraded").configs())
+                .containsEntry(StreamTopics.FEATURE, "2")
+                .containsEntry("retention.ms", "-1");
+    }
+
     private void heartbeat(int node, Map<String, Short> features) {
         harness.ask(new BrokerHeartbeat(
                 node, harness.broker(node).epoch(), harness.published().version(), false, false, features));

@@ -45,7 +45,7 @@ public final class RecordCursor implements AutoCloseable {
     private int offsetDelta;
     private long timestamp;
     private boolean hasKey;
-    private boolean hasValue;
+    private long valueBytes;
 
     public RecordCursor(BufferSupplier buffers) {
         this.buffers = buffers;
@@ -107,7 +107,7 @@ public final class RecordCursor implements AutoCloseable {
             key.put(digest.digest());
         }
         key.flip();
-        hasValue = varlong() >= 0;
+        valueBytes = varlong();
     }
 
     public boolean hasKey() {
@@ -123,7 +123,12 @@ public final class RecordCursor implements AutoCloseable {
     }
 
     public boolean hasValue() {
-        return hasValue;
+        return valueBytes >= 0;
+    }
+
+    /** Returns the size of the current value, which is negative for a tombstone. */
+    public long valueBytes() {
+        return valueBytes;
     }
 
     /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log.compaction;
 
+import io.tailrace.log.LogConfig.Superseding;
 import io.tailrace.log.append.RecordCursor;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.protocol.record.RecordBatchView;
@@ -108,10 +109,12 @@ final class KeyIndexing {
     }
 
     private boolean putKeys() {
+        Superseding superseding = plan.log().config().compaction().superseding();
         try (RecordCursor record = cursor.open(batch)) {
             for (long at = number; record.next(); at++) {
                 record.readKey();
-                boolean counts = record.hasKey() && record.offset() >= fromOffset;
+                boolean counts =
+                        record.hasKey() && record.offset() >= fromOffset && superseding.includes(record.valueBytes());
                 if (counts && !notes.note(record.key(), record.offset(), at)) {
                     return false;
                 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log.compaction;
 
+import io.tailrace.log.LogConfig.Superseding;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.disk.StorageException.Kind;
@@ -31,6 +32,8 @@ final class NewestSearch implements AutoCloseable {
         this.map = map;
         this.buffers = buffers;
         this.indexing = intoMap();
+        // Spilled keys mark only the records that were noted, so they cannot serve a pass that notes some records.
+        this.isMapEnough = plan.log().config().compaction().superseding() != Superseding.ALL;
     }
 
     private KeyIndexing intoMap() {

@@ -10,7 +10,7 @@ import java.util.Optional;
  *
  * @param offset for a read: {@link #START}, {@link #NOW}, {@link #LAST} or an offset from a reply. For a write: the
  *     condition, which is empty, {@link #ABSENT}, {@link #PRESENT}, or offsets of which one must be the stream's end,
- *     separated by commas
+ *     separated by commas. An offset with the suffix {@link #WHILE_OPEN} also requires that the stream is not closed
  * @param waitMs how long a read waits at the end of an open stream; 0 on the Kafka port
  * @param settings those of a new stream; an append has only the content type
  * @param messages are written atomically, one record each; none may be empty
@@ -39,6 +39,7 @@ public record StreamRequest(
 
     public static final String ABSENT = "absent";
     public static final String PRESENT = "*";
+    public static final String WHILE_OPEN = ":open";
 
     /** The kinds of requests. Unlike a read, HEAD does not renew a stream's lifetime. */
     public enum Operation {

@@ -6,10 +6,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tailrace.protocol.streams.StreamRequest.Producer;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import org.apache.kafka.common.utils.Utils;
 
 /**
  * Encodes requests and replies as their components in order. A number is a zigzag varint, and bytes, text and lists begin
@@ -23,7 +23,11 @@ public final class StreamWire {
     /** Far above the tags that Kafka assigns, which count from 0. */
     public static final int TAG = 0x5452;
 
-    public static final int MAX_MESSAGES = 10_000;
+    /** The stock producer fills a batch up to 1 MiB, even with messages of one byte. */
+    public static final int MAX_MESSAGES = 1 << 20;
+
+    /** Covers the fields beside the messages, unless their texts are long. */
+    private static final int FIELDS_BYTES = 256;
 
     private static final byte[] READ =
             new Writer().text(StreamRequest.Operation.READ.name()).toBytes();
@@ -31,7 +35,7 @@ public final class StreamWire {
     private StreamWire() {}
 
     public static byte[] encode(StreamRequest request) {
-        return new Writer()
+        return new Writer(capacity(request.messages()))
                 .text(request.operation().name())
                 .text(request.topic())
                 .text(request.name())
@@ -47,7 +51,7 @@ public final class StreamWire {
     }
 
     public static byte[] encode(StreamReply reply) {
-        return new Writer()
+        return new Writer(capacity(reply.messages()))
                 .text(reply.status().name())
                 .text(reply.text())
                 .settings(reply.settings())
@@ -57,6 +61,14 @@ public final class StreamWire {
                 .messages(reply.messages())
                 .producer(reply.producer())
                 .toBytes();
+    }
+
+    private static int capacity(List<ByteBuffer> messages) {
+        int bytes = 0;
+        for (ByteBuffer message : messages) {
+            bytes += message.remaining() + 2;
+        }
+        return bytes + bytes / 256 + FIELDS_BYTES;
     }
 
     /** Returns true if the bytes begin like a read. */
@@ -106,7 +118,15 @@ public final class StreamWire {
     /** Writes values in this encoding. */
     public static final class Writer {
 
-        private final ByteArrayOutputStream out = new ByteArrayOutputStream(128);
+        private final ByteArrayOutputStream out;
+
+        public Writer() {
+            this(128);
+        }
+
+        private Writer(int capacity) {
+            this.out = new ByteArrayOutputStream(capacity);
+        }
 
         public Writer number(long value) {
             long rest = value << 1 ^ value >> 63;
@@ -146,9 +166,13 @@ public final class StreamWire {
         private Writer messages(List<ByteBuffer> messages) {
             number(messages.size());
             for (ByteBuffer message : messages) {
-                byte[] copy = new byte[message.remaining()];
-                message.get(message.position(), copy);
-                bytes(copy);
+                if (message.hasArray()) {
+                    number(message.remaining())
+                            .out
+                            .write(message.array(), message.arrayOffset() + message.position(), message.remaining());
+                } else {
+                    bytes(Utils.toArray(message));
+                }
             }
             return this;
         }
@@ -177,6 +201,11 @@ public final class StreamWire {
                 }
             }
             throw new IllegalArgumentException("a number is truncated or too long");
+        }
+
+        /** Returns true if more components follow. An older release writes fewer. */
+        public boolean hasMore() {
+            return in.hasRemaining();
         }
 
         public boolean flag() {
@@ -219,9 +248,11 @@ public final class StreamWire {
             if (count > MAX_MESSAGES) {
                 throw new IllegalArgumentException("there are more than " + MAX_MESSAGES + " messages");
             }
-            List<ByteBuffer> messages = new ArrayList<>(count);
+            PackedMessages messages = new PackedMessages(in.array());
             for (int i = 0; i < count; i++) {
-                messages.add(ByteBuffer.wrap(bytes()));
+                int length = length();
+                messages.addRange(in.position(), length);
+                in.position(in.position() + length);
             }
             return messages;
         }

@@ -266,7 +266,7 @@ final class DurableStreamsIT {
     @Test
     void theLargestAppendIsServedAndMoreIsRejected() throws Exception {
         String name = "n".repeat(1_024);
-        String largest = "x\n".repeat(500_000);
+        String largest = "x".repeat(63).concat("\n").repeat(1 << 18);
         assertThat(streams.put(name, TEXT, largest).statusCode()).isEqualTo(201);
         assertThat(streams.post(name, TEXT, largest, "stream-closed", "true").statusCode())
                 .isEqualTo(204);
@@ -274,9 +274,9 @@ final class DurableStreamsIT {
         assertThat(streams.get(name + "?offset=-1&live=sse")
                         .body()
                         .lines()
-                        .filter("data:x"::equals)
+                        .filter(line -> line.startsWith("data:x"))
                         .count())
-                .isEqualTo(1_000_000);
+                .isEqualTo(2 << 18);
 
         assertThat(streams.put(name + "n", TEXT, "").statusCode()).isEqualTo(400);
         assertThat(streams.put("large", TEXT, largest + "x").statusCode()).isEqualTo(413);
@@ -284,10 +284,18 @@ final class DurableStreamsIT {
                 HttpRequest.BodyPublishers.fromPublisher(HttpRequest.BodyPublishers.ofString(largest + "x"));
         assertThat(Http.send(streams.request("PUT", "large", "").PUT(chunked)).statusCode())
                 .isEqualTo(413);
-        assertThat(streams.put("large", JSON, Collections.nCopies(10_001, 1).toString())
+        assertThat(streams.put(
+                                "large",
+                                JSON,
+                                Collections.nCopies(StreamWire.MAX_MESSAGES + 1, 1)
+                                        .toString())
                         .statusCode())
                 .isEqualTo(413);
-        assertThat(streams.put("large", JSON, Collections.nCopies(10_000, 1).toString())
+        assertThat(topic("many", 1)
+                        .put(
+                                "large",
+                                JSON,
+                                Collections.nCopies(StreamWire.MAX_MESSAGES, 1).toString())
                         .statusCode())
                 .isEqualTo(201);
         assertThat(topic("small", 1, "max.message.bytes", "500")

@@ -55,7 +55,6 @@ final class StreamKillsIT {
     private static final String TOPIC = "streams";
     private static final String END = "-1";
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
-    private static final Path PYTHON = Path.of("target", "durable-streams").toAbsolutePath();
 
     @TempDir
     Path dir;
@@ -75,7 +74,7 @@ final class StreamKillsIT {
 
     @Test
     void eachAcknowledgedWriteIsReadOnceAndNoUpdateIsLost() throws Exception {
-        install();
+        StreamPackages.install();
         int[] ports = {FreePorts.one(), FreePorts.one(), FreePorts.one()};
         try (ClusterProcesses cluster = new ClusterProcesses(dir, 3);
                 Admin admin = cluster.admin()) {
@@ -119,27 +118,14 @@ final class StreamKillsIT {
         }
     }
 
-    private void install() throws Exception {
-        StreamPackages.install();
-        if (!Files.exists(PYTHON)) {
-            assertThat(launch("venv", "python3", "-m", "venv", PYTHON.toString())
-                            .waitFor())
-                    .isZero();
-        }
-        assertThat(launch("pip", PYTHON + "/bin/pip", "install", "-q", "durable-streams==0.1.0")
-                        .waitFor())
-                .as(errors("pip"))
-                .isZero();
-    }
-
-    private List<Future<?>> startClients(ClusterProcesses cluster, int[] ports) throws IOException {
+    private List<Future<?>> startClients(ClusterProcesses cluster, int[] ports) throws Exception {
         List<String> urls =
                 IntStream.of(ports).mapToObj(port -> "http://127.0.0.1:" + port).toList();
         Path js = StreamPackages.DIR;
         launch("js", "node", js.resolve("kills.js").toString(), urls.get(0), urls.get(1), urls.get(2));
         launch(
                 "py",
-                PYTHON + "/bin/python",
+                StreamPackages.python(),
                 js.resolveSibling("python/kills.py").toString(),
                 urls.get(1));
         List<Future<?>> racing = new ArrayList<>();

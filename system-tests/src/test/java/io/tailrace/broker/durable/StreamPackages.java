@@ -5,15 +5,52 @@ import io.tailrace.support.Command;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 
-/** The pinned npm packages of the Durable Streams protocol. */
+/** The pinned npm and Python packages of the Durable Streams protocol. */
 public final class StreamPackages {
 
     public static final Path DIR = Path.of("..", "websocket-gateway", "streams", "src", "test", "js")
             .toAbsolutePath()
             .normalize();
 
+    private static final Path PYTHON = Path.of("target", "durable-streams").toAbsolutePath();
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
     private StreamPackages() {}
+
+    /** Runs a check of {@code packages.js} against a node. */
+    static void check(String name, int port, String... tokens) throws IOException, InterruptedException {
+        install();
+        List<String> words = new ArrayList<>(List.of("node", "packages.js", name, "http://127.0.0.1:" + port));
+        words.addAll(List.of(tokens));
+        Command.of(words).in(DIR).timeout(TIMEOUT).run().assertSuccess();
+    }
+
+    /** Checks that the Python client reads a stream of the numbers from 0 in one call. */
+    static void readWithPython(String url, int count) throws IOException, InterruptedException {
+        Command.of(python(), DIR.resolveSibling("python/read_whole.py").toString(), url, Integer.toString(count))
+                .timeout(TIMEOUT)
+                .run()
+                .assertSuccess();
+    }
+
+    /** Returns an interpreter that has the Python client. */
+    static synchronized String python() throws IOException, InterruptedException {
+        if (!Files.exists(PYTHON)) {
+            Command.of("python3", "-m", "venv", PYTHON.toString())
+                    .timeout(TIMEOUT)
+                    .run()
+                    .assertSuccess();
+        }
+        Command.of(PYTHON + "/bin/pip", "install", "-q", "durable-streams==0.1.0")
+                .timeout(TIMEOUT)
+                .run()
+                .assertSuccess();
+        return PYTHON + "/bin/python";
+    }
 
     /** Installs the packages if necessary. Test classes run at the same time, and npm first deletes what is there. */
     public static synchronized void install() throws IOException, InterruptedException {

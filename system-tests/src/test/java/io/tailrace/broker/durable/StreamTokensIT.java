@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.gateway.TokenIssuer;
 import io.tailrace.cluster.metadata.StreamTopics;
+import io.tailrace.support.Eventually;
 import io.tailrace.support.Http;
 import java.io.InputStream;
 import java.net.http.HttpResponse;
@@ -92,6 +93,67 @@ final class StreamTokensIT {
                 new StreamClient(issuer.broker().httpPort(), "new").put("s", TEXT, "", bearer("{}"));
         assertThat(response.statusCode()).isEqualTo(404);
         assertThat(response.body()).contains("tailrace topics create new");
+    }
+
+    @Test
+    void aGrantToAppendNeitherCreatesClosesDeletesNorReads() throws Exception {
+        String[] guest = bearer("{'name':'guest','grants':[{'topic':'*','access':'append','keys':['ann/in*']}]}");
+        streams.put("ann/inbox", TEXT, "", owner);
+        assertThat(streams.post("ann/inbox", TEXT, "hello", guest).statusCode()).isEqualTo(204);
+        issuer.broker().topic("plain", 1);
+        assertThat(List.of(
+                        streams.post("ann/1", TEXT, "x", guest),
+                        streams.put("ann/inbox2", TEXT, "x", guest),
+                        streams.post("ann/inbox2", TEXT, "x", guest[0], guest[1], "if-none-match", "*"),
+                        streams.post("ann/inbox", TEXT, "x", guest[0], guest[1], "stream-closed", "TRUE"),
+                        streams.send("DELETE", "ann/inbox", guest),
+                        streams.get("ann/inbox", guest),
+                        new StreamClient(issuer.broker().web() + "/v1/topics/plain/")
+                                .post("records", StreamClient.JSON, "{\"key\":\"ann/inbox\",\"value\":\"v\"}", guest)))
+                .extracting(HttpResponse::statusCode)
+                .containsOnly(403);
+        assertThat(streams.get("ann/inbox", owner).body()).isEqualTo("hello");
+    }
+
+    @Test
+    void onlyAPublicTopicIsReadWithoutALoginAndCached() throws Exception {
+        issuer.broker().topic("news", 1, StreamTopics.KEY, "true", StreamTopics.PUBLIC_KEY, "true");
+        StreamClient news = new StreamClient(issuer.broker().httpPort(), "news");
+        assertThat(news.put("s", TEXT, "a").statusCode()).isEqualTo(401);
+        assertThat(news.put("s", TEXT, "a", bearer("{}")).statusCode()).isEqualTo(201);
+
+        HttpResponse<String> read = news.get("s", "origin", "https://elsewhere.example");
+        assertThat(read.body()).isEqualTo("a");
+        assertThat(read.headers().firstValue("cache-control")).hasValue("public, max-age=5");
+        assertThat(read.headers().firstValue("access-control-allow-origin")).hasValue("*");
+        assertThat(news.get("s?offset=now").headers().firstValue("cache-control"))
+                .hasValue("no-store");
+        assertThat(news.get("../../streams/streams/ann/1").statusCode()).isEqualTo(401);
+        assertThat(Http.get(issuer.broker().web() + "/v1/topics/news/streams").statusCode())
+                .isEqualTo(401);
+        assertThat(streams.get("ann/1", owner).headers().firstValue("cache-control"))
+                .hasValue("private, no-cache");
+    }
+
+    @Test
+    void aLongPollWhoseTokenExpiresEndsWithoutAnError() throws Exception {
+        String end = offset(streams.put("ann/quiet", TEXT, "a", owner));
+        // A token that has expired before the request arrives gets 401, so this tries again.
+        Eventually.await().untilAsserted(() -> {
+            HttpResponse<String> poll = streams.get("ann/quiet?live=long-poll&offset=" + end, bearer("{'seconds':1}"));
+            assertThat(poll.statusCode()).isEqualTo(204);
+            assertThat(offset(poll)).isEqualTo(end);
+        });
+    }
+
+    @Test
+    void theStockProducerIsSlowedToItsRate() throws Exception {
+        StreamPackages.check("rate", issuer.broker().httpPort(), issuer.token("{'name':'fast'}"));
+    }
+
+    @Test
+    void theStockProducerReportsThatItMayNotWrite() throws Exception {
+        StreamPackages.check("autoClaim", issuer.broker().httpPort(), issuer.token("{'access':'read'}"));
     }
 
     @Test

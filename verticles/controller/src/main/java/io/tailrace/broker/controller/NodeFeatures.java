@@ -60,7 +60,7 @@ public final class NodeFeatures {
         all.put(ImportState.FEATURE, new FeatureLevels((short) 0, ImportState.SEALED_LOGINS, (short) 0));
         all.put(ImportState.MARKS_FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         all.put(LateSyncs.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
-        all.put(StreamTopics.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
+        all.put(StreamTopics.FEATURE, new FeatureLevels((short) 0, StreamTopics.VERSION_2, (short) 0));
         all.put(LeaderRacks.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         all.put(NodeHealth.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         if (!stores) {

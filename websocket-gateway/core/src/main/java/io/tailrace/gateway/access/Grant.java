@@ -17,8 +17,10 @@ import org.jspecify.annotations.Nullable;
  * @param topic a name, or a prefix with a trailing asterisk
  * @param keys the keys of the records that may be read or written; null for all records
  * @param groups the consumer and share groups in which the topics may be read, as names or prefixes like {@code topic}
+ * @param appends whether messages may be appended to open durable streams, although {@code writes} is false
  */
-public record Grant(String topic, boolean reads, boolean writes, @Nullable KeyScope keys, List<String> groups) {
+public record Grant(
+        String topic, boolean reads, boolean writes, @Nullable KeyScope keys, List<String> groups, boolean appends) {
 
     static final String ANY = "*";
 
@@ -35,8 +37,17 @@ public record Grant(String topic, boolean reads, boolean writes, @Nullable KeySc
             List<String> topics, boolean reads, boolean writes, @Nullable KeyScope keys, List<String> groups) {
         return (topics.isEmpty() ? List.of(ANY) : topics)
                 .stream()
-                        .map(topic -> new Grant(topic, reads, writes, keys, groups))
+                        .map(topic -> new Grant(topic, reads, writes, keys, groups, false))
                         .toList();
+    }
+
+    /** Returns a grant that only appends to the streams of this grant's topics and keys. */
+    public Grant onlyAppending() {
+        return new Grant(topic, false, false, keys, List.of(), true);
+    }
+
+    boolean coversAppend(String name, byte[] key) {
+        return appends && matches(topic, name) && (keys == null || keys.contains(key));
     }
 
     boolean covers(AclOperation operation, String name) {
@@ -66,8 +77,8 @@ public record Grant(String topic, boolean reads, boolean writes, @Nullable KeySc
     /** Returns the text for the audit log, with an asterisk after each key prefix. */
     @Override
     public String toString() {
-        return topic + ":" + (reads ? "r" : "") + (writes ? "w" : "") + (keys == null ? "" : keyTexts())
-                + (groups.isEmpty() ? "" : " groups=" + groups);
+        return topic + ":" + (reads ? "r" : "") + (writes ? "w" : "") + (appends ? "a" : "")
+                + (keys == null ? "" : keyTexts()) + (groups.isEmpty() ? "" : " groups=" + groups);
     }
 
     List<String> keyTexts() {

@@ -150,6 +150,13 @@ public record Visitor(
         return may(operation, ResourceType.TOPIC, topic);
     }
 
+    /** Returns true if the client's token has a grant that only appends to this stream, and the ACLs allow the write. */
+    public boolean hasAppendGrant(String topic, byte[] key) {
+        return token.filter(it -> it.grants().stream().anyMatch(grant -> grant.coversAppend(topic, key)))
+                        .isPresent()
+                && access.allows(principal, host, AclOperation.WRITE, ResourceType.TOPIC, topic);
+    }
+
     public boolean mayOnCluster(AclOperation operation) {
         return may(operation, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
     }

@@ -87,6 +87,11 @@ public final class HttpMemory {
 
     /** Reserves memory for a request's body before it is read. */
     public static void takeForBody(RoutingContext ctx) {
+        takeForLargeBody(ctx, MAX_BODY_BYTES);
+    }
+
+    /** Reserves memory for the body of a route that accepts up to {@code maxBytes}. */
+    public static void takeForLargeBody(RoutingContext ctx, long maxBytes) {
         String length = ctx.request().getHeader("content-length");
         if (length != null && length.length() < FEW_DIGITS) {
             ctx.next();
@@ -99,7 +104,7 @@ public final class HttpMemory {
         FOR_BODIES
                 .take(
                         (ContextInternal) ctx.vertx().getOrCreateContext(),
-                        Math.clamp(bytes, MIN_BODY_BYTES, MAX_BODY_BYTES) * COPIES)
+                        Math.clamp(bytes, MIN_BODY_BYTES, maxBytes) * COPIES)
                 .onSuccess(share -> {
                     if (ctx.response().closed()) {
                         share.close(); // The client has left, so a new end handler would never run.

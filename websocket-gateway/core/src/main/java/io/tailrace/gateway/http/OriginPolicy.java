@@ -47,6 +47,7 @@ public final class OriginPolicy {
     private final List<Pattern> named;
 
     private final Set<String> hosts;
+    private final Set<String> origins;
     private final boolean loopbackOnly;
 
     public OriginPolicy(String boundHost, List<String> allowed) {
@@ -54,6 +55,7 @@ public final class OriginPolicy {
         this.named = allowed.stream()
                 .map(origin -> Pattern.compile(origin.equals("*") ? EVERY_ORIGIN : "(?i)" + Pattern.quote(origin)))
                 .toList();
+        this.origins = allowed.stream().map(OriginPolicy::lower).collect(Collectors.toUnmodifiableSet());
         this.hosts = allowed.stream().map(OriginPolicy::host).collect(Collectors.toUnmodifiableSet());
     }
 
@@ -76,12 +78,26 @@ public final class OriginPolicy {
                     + "; name the origin of that host in " + SETTING);
         }
         String origin = request.headers().get(HttpHeaders.ORIGIN);
-        return origin == null
-                        || isSame(origin, host)
-                        || isNamed(origin)
-                        || loopbackOnly && LOCAL.matcher(origin).matches()
+        return origin == null || isSame(origin, host) || allows(origin)
                 ? Optional.empty()
                 : Optional.of("pages of " + origin + " are not admitted; name that origin in " + REMEDY);
+    }
+
+    /** Returns true if pages of this other origin may use records. */
+    public boolean allows(String origin) {
+        return isNamed(origin) || isLocal(origin);
+    }
+
+    /**
+     * Returns true if pages of this other origin may send the browser's cookies and passwords. An asterisk does not allow
+     * that, because any page could then act as the user.
+     */
+    public boolean allowsCredentials(String origin, boolean requiresLogin) {
+        return origins.contains(lower(origin)) || !requiresLogin && isLocal(origin);
+    }
+
+    private boolean isLocal(String origin) {
+        return loopbackOnly && LOCAL.matcher(origin).matches();
     }
 
     /** Checks whether the request's origin may use the admin API. Returns empty if it may, and otherwise the reason. */

@@ -82,8 +82,8 @@ public final class Jwt {
     }
 
     private static JsonObject json(Grant grant) {
-        JsonObject json = JsonObject.of(
-                "topic", grant.topic(), "access", !grant.writes() ? "read" : grant.reads() ? "all" : "write");
+        String access = grant.appends() ? "append" : !grant.writes() ? "read" : grant.reads() ? "all" : "write";
+        JsonObject json = JsonObject.of("topic", grant.topic(), "access", access);
         if (grant.keys() != null) {
             JsonArray keys = new JsonArray();
             Grant.texts(grant.keys().keys())

@@ -48,6 +48,10 @@ public record TokenRequest(
             throw new BadFrameException(
                     "\"user\" does not go with \"name\" or \"grants\"; name an end user by \"name\"");
         }
+        if (fields.has("user") && "append".equals(fields.any("access"))) {
+            throw new BadFrameException(
+                    "\"user\" does not go with the access \"append\"; name an end user by \"name\"");
+        }
         // Not checked in the claims of a JWT, where "groups" often has another meaning.
         if (fields.has("grants") && fields.has("groups")) {
             throw new BadFrameException("with \"grants\", each grant has its own \"groups\"");
@@ -99,8 +103,8 @@ public record TokenRequest(
 
     private static List<Grant> grants(List<String> topics, JsonFields fields) {
         String access = fields.has("access") ? fields.text("access") : "all";
-        if (!Set.of("read", "write", "all").contains(access)) {
-            throw new BadFrameException("\"access\" must be \"read\", \"write\" or \"all\"");
+        if (!Set.of("read", "write", "append", "all").contains(access)) {
+            throw new BadFrameException("\"access\" must be \"read\", \"write\", \"append\" or \"all\"");
         }
         List<String> groups =
                 fields.list("groups").stream().map(it -> name("groups", it)).toList();
@@ -108,15 +112,18 @@ public record TokenRequest(
             throw new BadFrameException(
                     "\"groups\" does not go with \"keys\": members of a group get the records of all keys");
         }
-        if (!groups.isEmpty() && access.equals("write")) {
+        if (!groups.isEmpty() && (access.equals("write") || access.equals("append"))) {
             throw new BadFrameException("\"groups\" needs the access \"read\" or \"all\"");
         }
-        return Grant.ofEach(
+        List<Grant> grants = Grant.ofEach(
                 topics,
                 !access.equals("write"),
                 !access.equals("read"),
                 fields.has("keys") ? keys(fields.list("keys")) : null,
                 groups);
+        return access.equals("append")
+                ? grants.stream().map(Grant::onlyAppending).toList()
+                : grants;
     }
 
     private static List<String> topics(JsonFields fields) {

@@ -64,7 +64,8 @@ public final class HttpSite {
         new HealthResource(shared, served.troubles()).mount(router);
         served.assets().mountForPages(router);
         SubProtocol.paths().forEach(path -> router.route(path).handler(HttpSite::needsUpgrade));
-        router.route().handler(ctx -> StreamRoutes.preflight(ctx, rules.origins()));
+        StreamRoutes streams = new StreamRoutes(shared, served.streams(), rules.origins());
+        streams.mountBeforeLogin(router);
         router.route().handler(ctx -> pass(ctx, rules.origins().refusal(ctx.request())));
         mountCors(router, rules.origins());
         for (String path : List.of(AdminRoutes.PREFIX + "*", MetricsResource.PATH)) {
@@ -80,7 +81,7 @@ public final class HttpSite {
         new SearchResource(shared).mount(router);
         new ValueResource(shared).mount(router);
         new PresenceResource(shared).mount(router);
-        new StreamRoutes(shared, served.streams()).mount(router);
+        streams.mount(router);
         new TokensResource(rules.access(), shared.loop().users().revocations()).mount(router);
         new AdminResource(shared, served.admin()).mount(router);
         new MetricsResource(shared, served.scrape()).mount(router);

@@ -12,11 +12,13 @@ import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.log.KeyIndexes;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.wire.BadFrameException;
+import io.tailrace.log.LogConfig;
 import io.tailrace.log.keys.KeyQuery;
 import io.tailrace.protocol.streams.StreamReply;
 import io.tailrace.protocol.streams.StreamReply.Status;
 import io.tailrace.protocol.streams.StreamRequest;
 import io.tailrace.protocol.streams.StreamRequest.Operation;
+import io.tailrace.protocol.streams.StreamSettings;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -24,11 +26,14 @@ import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
-import java.util.function.Predicate;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +42,15 @@ import org.jspecify.annotations.Nullable;
  * has authorized them. Thread-safe; futures complete on the caller's context, and never fail.
  */
 public final class DurableStreams {
+
+    /** The partitions of a topic that its first stream creates, unless the node sets {@code num.partitions}. */
+    public static final int DEFAULT_PARTITIONS = 8;
+
+    /** How long a write is tried again that may have been written, or that a busy leader has rejected. */
+    private static final long WRITE_RETRY_MS = 45_000;
+
+    /** How long a node that stops waits for the HTTP requests in flight. */
+    private static final long DRAIN_MS = 10_000;
 
     /** How long a request is tried again, which covers the election of a leader. */
     private static final long RETRY_MS = 10_000;
@@ -52,7 +66,9 @@ public final class DurableStreams {
     private static final long LEADER_MS = StreamMachine.QUEUE_MS + StreamHost.WRITE_TIMEOUT_MS + 2_000;
 
     /** The longest time that {@link #ask} takes. */
-    public static final long MAX_MS = RETRY_MS + 2 * (LEADER_MS + RequestChecks.MAX_WAIT_MS);
+    public static final long MAX_MS = WRITE_RETRY_MS + 2 * (LEADER_MS + RequestChecks.MAX_WAIT_MS);
+
+    private static final StreamReply STOPPING = StreamReply.error(Status.UNAVAILABLE, "the node is stopping");
 
     /** Reaches the {@link #serve} of other nodes. */
     public interface Leaders {
@@ -66,7 +82,8 @@ public final class DurableStreams {
      * The services of the node.
      *
      * @param createsTopics whether the first stream of a topic may create it
-     * @param isCompacted tests the effective cleanup policy, which may be a default of the node
+     * @param partitions the number of partitions of such a topic
+     * @param configs returns the effective configuration of a topic, with the defaults of the node
      * @param replies is told each reply of {@link #ask}
      */
     public record Dependencies(
@@ -76,7 +93,8 @@ public final class DurableStreams {
             KeyIndexes indexes,
             Leaders leaders,
             boolean createsTopics,
-            Predicate<TopicImage> isCompacted,
+            int partitions,
+            Function<TopicImage, LogConfig> configs,
             BiConsumer<Operation, Status> replies) {}
 
     private final VertxInternal vertx;
@@ -84,13 +102,20 @@ public final class DurableStreams {
     private final Dependencies deps;
     private final StreamHost host;
     private final long indexTimer;
+    private final NodeProducers producers = new NodeProducers();
+
+    /** The work that a stop waits for, plus one until the stop begins. */
+    private final AtomicInteger inFlight = new AtomicInteger(1);
+
+    private final Promise<Void> drained = Promise.promise();
+    private volatile boolean isDraining;
     private volatile boolean isClosed;
 
     public DurableStreams(Vertx vertx, Dependencies deps) {
         this.vertx = (VertxInternal) vertx;
         this.context = this.vertx.createEventLoopContext();
         this.deps = deps;
-        this.host = new StreamHost(context, deps.nodeId, deps.metadata, deps.logs, deps.indexes, deps.isCompacted);
+        this.host = new StreamHost(context, deps.nodeId, deps.metadata, deps.logs, deps.indexes, deps.configs);
         this.indexTimer = context.setPeriodic(KEEP_INDEXES_MS, due -> keepIndexes());
         context.setTimer(FIRST_INDEXES_MS, due -> keepIndexes());
         deps.metadata.onChange(image -> {
@@ -111,6 +136,11 @@ public final class DurableStreams {
                     i++) {
                 if (topic.partitions().get(i).replicas().contains(deps.nodeId)) {
                     queries.put(PartitionKey.of(topic, i), toTheEnd);
+                    if (StreamTopics.isVersion2(topic.configs())) {
+                        host.watch(
+                                PartitionKey.of(topic, i),
+                                topic.partitions().get(i).leaderEpoch());
+                    }
                 }
             }
         }
@@ -137,13 +167,80 @@ public final class DurableStreams {
         StreamReply rejection = RequestChecks.check(request);
         Future<StreamReply> reply = rejection != null
                 ? Future.succeededFuture(rejection)
-                : attempt(request, SteadyClock.nowMs() + RETRY_MS + request.waitMs(), MIN_BACKOFF_MS, false);
+                : request.operation() == Operation.CREATE ? create(request) : start(request);
         return reply.andThen(
                 done -> deps.replies.accept(request.operation(), done.result().status()));
     }
 
+    /** Serves an HTTP client's write. The node stops only after the reply, because the client would repeat a lost write. */
+    Future<StreamReply> write(StreamRequest request) {
+        return beforeStop(() -> isDraining
+                ? Future.succeededFuture(STOPPING)
+                : producers.send(vertx.getOrCreateContext(), request, this::ask));
+    }
+
+    /** Serves the first read of an HTTP response, or the next events. */
+    Future<StreamReply> read(StreamRequest request) {
+        return isDraining ? Future.succeededFuture(STOPPING) : ask(request);
+    }
+
+    /** Runs work for which {@link #drain} waits. */
+    <T> Future<T> beforeStop(Supplier<Future<T>> work) {
+        inFlight.incrementAndGet();
+        return Future.succeededFuture().compose(now -> work.get()).andThen(done -> leave());
+    }
+
+    private void leave() {
+        if (inFlight.decrementAndGet() == 0) {
+            drained.tryComplete();
+        }
+    }
+
+    /** Rejects new HTTP requests, and waits for the writes and the long responses in flight. Call this once; it never fails. */
+    public Future<Void> drain() {
+        isDraining = true;
+        Promise<Void> done = vertx.getOrCreateContext().promise();
+        long timer = vertx.setTimer(DRAIN_MS, late -> drained.tryComplete());
+        drained.future().onComplete(done);
+        leave();
+        return done.future().andThen(any -> vertx.cancelTimer(timer));
+    }
+
+    /** Returns the topic's configs that can remove messages of a living stream. */
+    List<String> retentionLimits(String topic) {
+        TopicImage image = deps.metadata.image().topics().get(topic);
+        return image == null ? List.of() : Retention.limits(deps.configs.apply(image));
+    }
+
+    /** Creates no stream with a lifetime that the topic cannot honor. Such a stream may already exist. */
+    private Future<StreamReply> create(StreamRequest request) {
+        TopicImage topic = deps.metadata.image().topics().get(request.topic());
+        StreamSettings settings = request.settings();
+        if (topic == null
+                || Math.max(settings.ttlSeconds(), settings.expiresAtMs()) == StreamSettings.NEVER
+                || !Retention.cutsShort(
+                        deps.configs.apply(topic), settings, StreamHost.clocks().wallMs())) {
+            return start(request);
+        }
+        StreamReply tooLong = StreamReply.error(
+                Status.INVALID,
+                "the topic would remove the stream before its lifetime ends, because it has "
+                        + retentionLimits(topic.name()).stream().findFirst().orElse("a retention")
+                        + "; choose a shorter lifetime, or set retention.ms=-1 on " + topic.name());
+        return start(StreamRequest.head(request.topic(), request.name()))
+                .compose(head -> head.status() == Status.OK
+                        ? start(request)
+                        : Future.succeededFuture(head.status() == Status.NOT_FOUND ? tooLong : head));
+    }
+
+    private Future<StreamReply> start(StreamRequest request) {
+        long nowMs = SteadyClock.nowMs();
+        return attempt(request, nowMs, nowMs + RETRY_MS + request.waitMs(), MIN_BACKOFF_MS, false);
+    }
+
     /** @param isInDoubt whether an earlier attempt may have been written */
-    private Future<StreamReply> attempt(StreamRequest request, long deadlineMs, long backoffMs, boolean isInDoubt) {
+    private Future<StreamReply> attempt(
+            StreamRequest request, long startMs, long deadlineMs, long backoffMs, boolean isInDoubt) {
         TopicImage topic = deps.metadata.image().topics().get(request.topic());
         StreamReply rejection = rejection(request.topic(), topic);
         if (rejection != null) {
@@ -151,14 +248,22 @@ public final class DurableStreams {
         }
         return askLeader(Objects.requireNonNull(topic), request).compose(reply -> {
             boolean isUnknown = reply.status() == Status.UNKNOWN;
-            boolean mayRetry = reply.status() == Status.UNAVAILABLE || isUnknown && request.isIdempotent();
+            // The stock producer gives up after any error, so a write waits for a busy leader here.
+            boolean isSlowed =
+                    reply.status() == Status.BUSY && request.operation().isWrite();
+            boolean mayRetry = reply.status() == Status.UNAVAILABLE || isSlowed || isUnknown && request.isIdempotent();
             // The retries of a read begin when it fails, which may be late in its wait.
-            long limitMs =
-                    backoffMs == MIN_BACKOFF_MS ? Math.min(deadlineMs, SteadyClock.nowMs() + RETRY_MS) : deadlineMs;
+            long limitMs = isSlowed || isUnknown && request.operation().isWrite()
+                    ? startMs + WRITE_RETRY_MS
+                    : backoffMs == MIN_BACKOFF_MS ? Math.min(deadlineMs, SteadyClock.nowMs() + RETRY_MS) : deadlineMs;
             if (mayRetry && !isClosed && SteadyClock.nowMs() < limitMs) {
                 return vertx.timer(backoffMs)
                         .transform(due -> attempt(
-                                request, limitMs, Math.min(MAX_BACKOFF_MS, 2 * backoffMs), isInDoubt || isUnknown));
+                                request,
+                                startMs,
+                                limitMs,
+                                Math.min(MAX_BACKOFF_MS, 2 * backoffMs),
+                                isInDoubt || isUnknown));
             }
             if (!request.operation().isWrite()) {
                 return Future.succeededFuture(isUnknown ? StreamReply.error(Status.UNAVAILABLE, reply.text()) : reply);

@@ -6,17 +6,27 @@ import io.tailrace.protocol.streams.StreamSettings;
 import io.vertx.core.buffer.Buffer;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.HexFormat;
 
 /** Encodes the replies for one reader as server-sent events. No data can end its event, because each of its lines gets a prefix. */
 final class EventEncoder {
 
+    /** The id of the last event of a closed stream. An EventSource that returns with it is told to stop. */
+    static final String END_ID = "end";
+
     private final String cursor;
 
-    /** The first bytes of a character whose other bytes come with the next append. */
-    private byte[] partial = {};
+    /** The first bytes of a character whose other bytes come with the next append, or the next piece. */
+    private byte[] partial;
 
-    EventEncoder(String cursor) {
+    private boolean isInEvent;
+    private boolean isInLine;
+    private boolean isAfterReturn;
+
+    /** @param partial see {@link ClientOffset} */
+    EventEncoder(String cursor, byte[] partial) {
         this.cursor = cursor;
+        this.partial = partial;
     }
 
     static boolean isText(StreamSettings settings) {
@@ -28,26 +38,39 @@ final class EventEncoder {
         return partial.length == 0;
     }
 
-    /** Returns a data event if the reply has messages, and a control event. */
-    Buffer encode(StreamReply reply) {
-        Buffer events = Buffer.buffer(HttpReplies.bytes(reply) + 192);
+    /** Returns the next piece of a reply's events: a data event if it has messages, and a control event in the last piece. */
+    Buffer encode(StreamReply reply, BodyPieces body) {
+        byte[] piece = body.next(reply.messages(), 0).getBytes();
+        Buffer events = Buffer.buffer(piece.length + 320);
         if (!isText(reply.settings())) {
-            if (!reply.messages().isEmpty()) {
-                events.appendString("event: data\ndata:")
-                        .appendBytes(Base64.getEncoder()
-                                .encode(HttpReplies.body(reply).getBytes()))
-                        .appendString("\n\n");
-            }
+            byte[] encoded = Base64.getEncoder().encode(piece);
+            appendText(events, encoded, encoded.length);
         } else if (!reply.messages().isEmpty() || reply.closed() && !isFlushed()) {
-            byte[] text =
-                    Buffer.buffer(partial).appendBuffer(HttpReplies.body(reply)).getBytes();
-            int end = reply.closed() ? text.length : wholeCharacters(text);
+            byte[] text = Arrays.copyOf(partial, partial.length + piece.length);
+            System.arraycopy(piece, 0, text, partial.length, piece.length);
+            int end = reply.closed() && body.isDone() ? text.length : wholeCharacters(text);
             partial = Arrays.copyOfRange(text, end, text.length);
             appendText(events, text, end);
         }
-        return events.appendString("event: control\ndata:{\"streamNextOffset\":\"" + reply.offset()
+        return body.isDone() ? appendEnd(events, reply) : events;
+    }
+
+    private Buffer appendEnd(Buffer events, StreamReply reply) {
+        // Older nodes reject the partial character in an offset, and they serve only streams without an id.
+        String offset = StreamOffset.hasId(reply.offset())
+                ? new ClientOffset(reply.offset(), HexFormat.of().formatHex(partial)).text()
+                : reply.offset();
+        if (isInEvent) {
+            events.appendString((isInLine ? "\nid:" : "data:\nid:") + offset + "\n\n");
+            isInEvent = false;
+            isInLine = false;
+            isAfterReturn = false;
+        }
+        return events.appendString("event: control\ndata:{\"streamNextOffset\":\"" + offset
                 + (reply.closed() ? "\",\"streamClosed\":true" : "\",\"streamCursor\":\"" + cursor + '"')
-                + (reply.upToDate() ? ",\"upToDate\":true}\n\n" : "}\n\n"));
+                + (reply.upToDate() ? ",\"upToDate\":true}\nid:" : "}\nid:")
+                + (reply.closed() ? END_ID : offset)
+                + "\n\n");
     }
 
     /** Returns the length of the text without an incomplete UTF-8 sequence at its end. */
@@ -62,24 +85,31 @@ final class EventEncoder {
         return text.length;
     }
 
-    private static void appendText(Buffer events, byte[] text, int end) {
-        if (end == 0) {
-            return;
-        }
-        events.appendString("event: data\n");
+    private void appendText(Buffer events, byte[] text, int end) {
         int start = 0;
-        for (int i = 0; i <= end; i++) {
-            if (i == end || text[i] == '\n' || text[i] == '\r') {
-                // A reader removes one space after the colon.
-                events.appendString(start < i && text[start] == ' ' ? "data: " : "data:")
-                        .appendBytes(text, start, i - start)
-                        .appendByte((byte) '\n');
-                if (i + 1 < end && text[i] == '\r' && text[i + 1] == '\n') {
-                    i++;
-                }
-                start = i + 1;
+        while (start < end) {
+            if (isAfterReturn && text[start] == '\n') {
+                isAfterReturn = false;
+                start++;
+                continue;
             }
+            if (!isInLine) {
+                // A reader removes one space after the colon.
+                events.appendString(isInEvent ? "data:" : "event: data\ndata:")
+                        .appendString(text[start] == ' ' ? " " : "");
+                isInEvent = true;
+            }
+            int stop = start;
+            while (stop < end && text[stop] != '\n' && text[stop] != '\r') {
+                stop++;
+            }
+            events.appendBytes(text, start, stop - start);
+            isInLine = stop == end;
+            isAfterReturn = !isInLine && text[stop] == '\r';
+            if (!isInLine) {
+                events.appendByte((byte) '\n');
+            }
+            start = stop + 1;
         }
-        events.appendByte((byte) '\n');
     }
 }

@@ -14,13 +14,11 @@ import io.vertx.ext.web.RoutingContext;
 import java.nio.ByteBuffer;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
-import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
@@ -63,14 +61,10 @@ final class HttpRequests {
         return values.isEmpty() ? null : values.getFirst();
     }
 
-    /**
-     * Reads a PUT, POST or DELETE.
-     *
-     * @param tagPrefix begins the entity tags of the topic
-     */
-    static StreamRequest write(HttpServerRequest http, String topic, String name, byte[] body, String tagPrefix) {
+    /** Reads a PUT, POST or DELETE. Any thread may call it. */
+    static StreamRequest write(HttpServerRequest http, String topic, String name, byte[] body, EntityTags tags) {
         MultiMap headers = http.headers();
-        String condition = condition(headers, tagPrefix);
+        String condition = condition(http, tags);
         if (HttpMethod.DELETE.equals(http.method())) {
             return StreamRequest.delete(topic, name).withCondition(condition);
         }
@@ -103,7 +97,8 @@ final class HttpRequests {
                 "");
     }
 
-    private static String condition(MultiMap headers, String tagPrefix) {
+    private static String condition(HttpServerRequest http, EntityTags tags) {
+        MultiMap headers = http.headers();
         String noneMatch = headers.get("if-none-match");
         if (noneMatch != null) {
             if (!noneMatch.equals("*") || headers.contains("if-match")) {
@@ -111,23 +106,9 @@ final class HttpRequests {
             }
             return StreamRequest.ABSENT;
         }
-        List<String> tags = tags(headers.getAll("if-match"));
-        if (tags.isEmpty() || tags.contains("*")) {
-            return tags.isEmpty() ? "" : StreamRequest.PRESENT;
-        }
-        // A tag that names no offset matches nothing. It must not make the write unconditional.
-        return tags.stream()
-                .map(tag -> tag.startsWith(tagPrefix) ? tag.replaceFirst("^[^:]*:[^:]*:([^:]*).*", "$1") : tag)
-                .map(offset -> StreamOffset.isValid(offset) ? offset : "?")
-                .collect(Collectors.joining(","));
-    }
-
-    /** Returns the entity tags of a header, without quotes. Proxies that compress a response mark its tag as weak. */
-    static List<String> tags(List<String> lines) {
-        return lines.stream()
-                .flatMap(line -> Arrays.stream(line.split(",", -1)))
-                .map(tag -> tag.strip().replaceFirst("^W/", "").replace("\"", ""))
-                .toList();
+        // An append to a closed stream fails anyway.
+        List<String> versions = tags.versions(headers.getAll("if-match"), HttpMethod.DELETE.equals(http.method()));
+        return versions.contains(StreamRequest.PRESENT) ? StreamRequest.PRESENT : String.join(",", versions);
     }
 
     private static long ttl(@Nullable String text) {

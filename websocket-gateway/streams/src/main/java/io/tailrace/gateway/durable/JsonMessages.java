@@ -6,13 +6,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.util.ByteBufferBackedInputStream;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.gateway.wire.Utf8;
+import io.tailrace.protocol.streams.PackedMessages;
 import io.tailrace.protocol.streams.StreamWire;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.apache.kafka.common.utils.Utils;
 
@@ -22,60 +24,86 @@ final class JsonMessages {
     private static final JsonFactory FACTORY = JsonFactory.builder()
             .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
             .build();
-    private static final String BYTE_ORDER_MARK = "\uFEFF";
+    private static final byte[] BYTE_ORDER_MARK = "\uFEFF".getBytes(UTF_8);
+
+    /** Larger JSON is decoded piece by piece, because its text would take several times its size. */
+    private static final int SMALL_BYTES = 8 * 1024;
 
     private JsonMessages() {}
 
     /**
      * Returns the elements of an array, or any other value as one message. It stops after more than the maximum number.
+     * The messages are ranges of the body.
      *
      * @throws BadFrameException if the body is not JSON
      */
     static List<ByteBuffer> split(byte[] body) {
-        String text = decode(ByteBuffer.wrap(body));
-        return parse(text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text, true);
+        int mark = BYTE_ORDER_MARK.length;
+        int start = body.length >= mark && Arrays.equals(body, 0, mark, BYTE_ORDER_MARK, 0, mark) ? mark : 0;
+        check(ByteBuffer.wrap(body, start, body.length - start).slice());
+        while (body[start] <= ' ') {
+            start++;
+        }
+        PackedMessages messages = new PackedMessages(body);
+        if (body[start] != '[') {
+            addTrimmed(messages, body, start, body.length);
+            return messages;
+        }
+        for (int end = start; body[end] != ']' && messages.size() <= StreamWire.MAX_MESSAGES; start = end) {
+            end = endOfElement(body, start + 1);
+            addTrimmed(messages, body, start + 1, end);
+        }
+        return messages;
+    }
+
+    /** Returns the index of the comma or bracket that follows an element of a valid array. */
+    private static int endOfElement(byte[] json, int start) {
+        int depth = 0;
+        boolean isInString = false;
+        int i = start;
+        while (isInString || depth > 0 || json[i] != ',' && json[i] != ']') {
+            byte next = json[i++];
+            if (next == '"') {
+                isInString = !isInString;
+            } else if (isInString) {
+                i += next == '\\' ? 1 : 0;
+            } else if (next == '[' || next == '{') {
+                depth++;
+            } else if (next == ']' || next == '}') {
+                depth--;
+            }
+        }
+        return i;
+    }
+
+    /** A valid value begins and ends with a visible ASCII character. */
+    private static void addTrimmed(PackedMessages messages, byte[] json, int start, int end) {
+        while (start < end && json[start] <= ' ') {
+            start++;
+        }
+        while (start < end && json[end - 1] <= ' ') {
+            end--;
+        }
+        if (start < end) {
+            messages.addRange(start, end - start);
+        }
     }
 
     /** Throws a {@link BadFrameException} unless the message is one JSON value. */
     static void check(ByteBuffer message) {
-        parse(decode(message), false);
-    }
-
-    private static String decode(ByteBuffer bytes) {
-        if (!Utf8.isValid(bytes)) {
+        if (!Utf8.isValid(message)) {
             throw BadFrameException.of("JSON must be in UTF-8");
         }
-        return Utils.utf8(bytes);
-    }
-
-    private static List<ByteBuffer> parse(String text, boolean splitsArray) {
-        List<ByteBuffer> messages = new ArrayList<>();
-        try (JsonParser parser = FACTORY.createParser(text.toCharArray())) {
-            JsonToken first = parser.nextToken();
-            if (first == JsonToken.START_ARRAY && splitsArray) {
-                while (parser.nextToken() != JsonToken.END_ARRAY) {
-                    messages.add(value(parser, text));
-                    if (messages.size() > StreamWire.MAX_MESSAGES) {
-                        return messages;
-                    }
-                }
-            } else if (first != null) {
-                messages.add(value(parser, text));
-            }
-            if (first == null || parser.nextToken() != null) {
+        try (JsonParser parser = message.remaining() <= SMALL_BYTES
+                ? FACTORY.createParser(Utils.utf8(message).toCharArray())
+                : FACTORY.createParser(
+                        new InputStreamReader(new ByteBufferBackedInputStream(message.duplicate()), UTF_8))) {
+            if (parser.nextToken() == null || parser.skipChildren().nextToken() != null) {
                 throw BadFrameException.of("the body must be one JSON value; send several as an array");
             }
-            return messages;
         } catch (IOException e) {
             throw BadFrameException.of(
                     "the body is not JSON: " + (e instanceof JsonProcessingException it ? it.getOriginalMessage() : e));
         }
-    }
-
-    private static ByteBuffer value(JsonParser parser, String text) throws IOException {
-        int start = (int) parser.currentTokenLocation().getCharOffset();
-        parser.skipChildren().finishToken();
-        int end = (int) Math.min(text.length(), parser.currentLocation().getCharOffset());
-        return ByteBuffer.wrap(text.substring(start, end).stripTrailing().getBytes(UTF_8));
     }
 }

@@ -22,7 +22,6 @@ import io.vertx.core.internal.ContextInternal;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
@@ -30,12 +29,16 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.DefaultRecord;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
+import org.apache.kafka.common.utils.internals.ByteUtils;
 import org.apache.kafka.common.utils.internals.CloseableIterator;
 
 /**
@@ -51,9 +54,17 @@ final class KeyRecords {
     private static final int NEAR_OFFSETS = 128;
 
     private static final int NEAR_BYTES = 128 * 1024;
+
+    /** Distant records are read at the same time, up to this many and about this many bytes. */
+    private static final int MAX_WINDOW = 128;
+
+    private static final int WINDOW_BYTES = 1 << 20;
+
+    /** Larger reads are parsed one after the other, which limits their heap. */
+    private static final int LARGE_BYTES = 2 * WINDOW_BYTES;
+
     private static final int MAX_RUNNING = 16;
     private static final int MAX_WAITING = 10_000;
-    private static final long STOPPED = -1;
 
     private final ContextInternal context;
     private final MetadataView metadata;
@@ -97,15 +108,16 @@ final class KeyRecords {
 
     /** Returns the state of a key, from its last records before an offset. */
     Future<StreamState> load(PartitionKey partition, String name, long until) {
-        return logStart(partition).compose(start -> load(partition, key(name), start, until, new ArrayList<>()));
+        return logStart(partition).compose(start -> load(partition, key(name), start, until, 1, new ArrayList<>()));
     }
 
     private Future<StreamState> load(
-            PartitionKey partition, ByteBuffer key, long start, long until, List<StreamState> newestFirst) {
+            PartitionKey partition, ByteBuffer key, long start, long until, int guess, List<StreamState> newestFirst) {
         if (until <= start || StreamState.isComplete(newestFirst)) {
             return Future.succeededFuture(StreamState.merge(newestFirst));
         }
-        int limit = newestFirst.isEmpty() ? 1 : newestFirst.getFirst().sinceTable();
+        // The index still lists the records that the cleaner has removed, so the guess grows while none is found.
+        int limit = newestFirst.isEmpty() ? guess : newestFirst.getFirst().sinceTable();
         List<StreamState> found = new ArrayList<>();
         return find(partition, new KeyQuery(Set.of(key), Set.of(), start, until, true, limit))
                 .compose(hits -> visit(
@@ -117,7 +129,13 @@ final class KeyRecords {
                             boolean isCompacted =
                                     !newestFirst.isEmpty() && !hits.offsets().isEmpty() && found.isEmpty();
                             newestFirst.addAll(found.reversed());
-                            return load(partition, key, start, isCompacted ? start : hits.from(), newestFirst);
+                            return load(
+                                    partition,
+                                    key,
+                                    start,
+                                    isCompacted ? start : hits.from(),
+                                    Math.min(8 * guess, ReadRules.MAX_MESSAGES),
+                                    newestFirst);
                         }));
     }
 
@@ -155,11 +173,16 @@ final class KeyRecords {
         public boolean test(Record record) {
             long number = key.equals(record.key()) ? StreamState.number(record) : 0;
             if (number > 0) {
-                messages.add(new Message(record.offset(), number, ByteBuffer.wrap(Utils.toArray(record.value()))));
+                messages.add(new Message(record.offset(), number, detached(record.value())));
                 bytes += record.valueSize();
             }
             return bytes < ReadRules.MAX_BYTES;
         }
+    }
+
+    /** Copies a value, unless it fills most of its array. A small value must not keep a whole batch in memory. */
+    private static ByteBuffer detached(ByteBuffer value) {
+        return value.remaining() > value.array().length / 2 ? value.slice() : ByteBuffer.wrap(Utils.toArray(value));
     }
 
     static List<Long> range(long from, long until) {
@@ -178,7 +201,7 @@ final class KeyRecords {
     }
 
     /**
-     * Shows a visitor the committed records at these ascending offsets, and some between them, until it returns false.
+     * Shows a visitor the committed records at these ascending offsets, until it returns false.
      * The visitor runs on worker threads, one call after the other.
      */
     Future<Void> visit(PartitionKey partition, List<Long> offsets, Predicate<Record> visitor) {
@@ -192,7 +215,7 @@ final class KeyRecords {
         waiting.add(turn);
         startNext();
         return turn.future()
-                .compose(started -> visit(partition, offsets, 0, visitor))
+                .compose(started -> visit(partition, new Walk(offsets, visitor), 1))
                 .andThen(done -> {
                     running--;
                     context.runOnContext(later -> startNext());
@@ -206,59 +229,162 @@ final class KeyRecords {
         }
     }
 
-    private Future<Void> visit(PartitionKey partition, List<Long> offsets, int index, Predicate<Record> visitor) {
-        if (index == offsets.size()) {
+    /** Starts up to {@code window} reads at once, each for a run of near offsets. */
+    private Future<Void> visit(PartitionKey partition, Walk walk, int window) {
+        if (walk.isDone()) {
             return Future.succeededFuture();
         }
-        long offset = offsets.get(index);
-        int maxBytes = index + 1 < offsets.size() && offsets.get(index + 1) - offset <= NEAR_OFFSETS ? NEAR_BYTES : 1;
+        List<Long> starts = new ArrayList<>();
+        List<Future<Read.Result>> reads = new ArrayList<>();
+        List<Long> offsets = walk.offsets;
+        for (int first = walk.index, end; first < offsets.size() && reads.size() < window; first = end) {
+            end = first + 1;
+            while (end < offsets.size() && offsets.get(end) - offsets.get(end - 1) <= NEAR_OFFSETS) {
+                end++;
+            }
+            starts.add(offsets.get(first));
+            // Two near records are often in one batch. If not, the second costs one more read.
+            reads.add(read(partition, offsets.get(first), end - first > 2 ? NEAR_BYTES : 1));
+        }
+        return Future.all(reads).compose(all -> {
+            List<Read.Result> results = all.list();
+            long bytes =
+                    results.stream().mapToLong(it -> it.records().sizeBytes()).sum();
+            return context.executeBlocking(() -> walk.parse(starts, results), bytes > LARGE_BYTES)
+                    .compose(error -> error != Errors.NONE
+                            ? unavailable(partition, error)
+                            : visit(partition, walk, nextWindow(walk.usedReads, bytes / results.size())));
+        });
+    }
+
+    /** The window grows while its reads are used, and shrinks if they are large or a run needs several. */
+    private static int nextWindow(int usedReads, long bytesPerRead) {
+        return Math.clamp(Math.min(2L * usedReads, WINDOW_BYTES / Math.max(1, bytesPerRead)), 1, MAX_WINDOW);
+    }
+
+    /** Never fails, so that the other results of a window are released. */
+    private Future<Read.Result> read(PartitionKey partition, long offset, int maxBytes) {
         Read.Part part = new Read.Part(partition, offset, maxBytes, ANY_EPOCH, ANY_EPOCH);
         Read read = new Read(Isolation.READ_COMMITTED, 0, new ReadGate(1), new ByteBudget(maxBytes), List.of(part));
         return logs.ask(partition, read.checked())
                 .map(reply -> reply.results().getFirst())
-                .compose(result -> {
-                    if (result.error() == Errors.OFFSET_OUT_OF_RANGE && offset < result.logStartOffset()) {
-                        return Future.succeededFuture(result.logStartOffset());
-                    }
-                    return result.error() != Errors.NONE
-                            ? this.<Long>unavailable(partition, result.error())
-                            : context.executeBlocking(() -> parse(result, offset, offsets.getLast(), visitor), false);
-                })
-                .compose(next -> {
-                    if (next == STOPPED) {
-                        return Future.succeededFuture();
-                    }
-                    int place = Collections.binarySearch(offsets, next);
-                    return next > offset
-                            ? visit(partition, offsets, place < 0 ? -place - 1 : place, visitor)
-                            : unavailable(partition, Errors.OFFSET_NOT_AVAILABLE);
-                });
+                .otherwise(unreachable -> Read.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER));
     }
 
-    /** Returns the offset after the batches, or {@link #STOPPED}. Releases the records. */
-    private static long parse(Read.Result result, long first, long last, Predicate<Record> visitor) {
-        ByteBuffer bytes;
-        try {
-            bytes = ByteBuffer.allocate(result.records().sizeBytes());
-            result.records().slices().forEach(slice -> slice.copyTo(bytes));
-        } finally {
-            result.records().release();
+    /** The progress of a visit. The event loop and a worker use it in turns. */
+    private static final class Walk {
+
+        private final List<Long> offsets;
+        private final Predicate<Record> visitor;
+
+        /** The offsets before this index are done. */
+        private int index;
+
+        private int usedReads;
+
+        Walk(List<Long> offsets, Predicate<Record> visitor) {
+            this.offsets = offsets;
+            this.visitor = visitor;
         }
-        Committed committed = new Committed(Objects.requireNonNullElse(result.aborted(), List.of()));
-        long next = first;
-        for (RecordBatch batch : MemoryRecords.readableRecords(bytes.flip()).batches()) {
-            if (!committed.hides(batch)) {
-                try (CloseableIterator<Record> records = batch.streamingIterator(BufferSupplier.NO_CACHING)) {
-                    while (records.hasNext()) {
-                        Record record = records.next();
-                        if (record.offset() > last || record.offset() >= first && !visitor.test(record)) {
-                            return STOPPED;
-                        }
+
+        boolean isDone() {
+            return index == offsets.size();
+        }
+
+        /** Visits the records of consecutive reads, until one would leave an offset out. Releases all results. */
+        Errors parse(List<Long> starts, List<Read.Result> results) {
+            try {
+                for (usedReads = 0; usedReads < results.size() && !isDone(); usedReads++) {
+                    long start = starts.get(usedReads);
+                    Read.Result result = results.get(usedReads);
+                    if (start > offsets.get(index)) {
+                        break;
+                    }
+                    if (result.error() == Errors.OFFSET_OUT_OF_RANGE && start < result.logStartOffset()) {
+                        skipTo(result.logStartOffset());
+                    } else if (result.error() != Errors.NONE) {
+                        return result.error();
+                    } else if (result.records().isEmpty()) {
+                        return Errors.OFFSET_NOT_AVAILABLE;
+                    } else {
+                        parse(result);
+                    }
+                }
+                return Errors.NONE;
+            } finally {
+                results.forEach(result -> result.records().release());
+            }
+        }
+
+        private void parse(Read.Result result) {
+            ByteBuffer bytes = ByteBuffer.allocate(result.records().sizeBytes());
+            result.records().slices().forEach(slice -> slice.copyTo(bytes));
+            Committed committed = new Committed(Objects.requireNonNullElse(result.aborted(), List.of()));
+            int position = 0;
+            for (RecordBatch batch : MemoryRecords.readableRecords(bytes.flip()).batches()) {
+                if (!committed.hides(batch) && wantsBefore(batch.nextOffset())) {
+                    parse(batch, bytes.slice(position, batch.sizeInBytes()));
+                }
+                position += batch.sizeInBytes();
+                skipTo(batch.nextOffset());
+            }
+        }
+
+        /** Decodes only the wanted records, because a batch has those of hundreds of streams. */
+        private void parse(RecordBatch batch, ByteBuffer stored) {
+            if (batch.isCompressed()) {
+                parseCompressed(batch);
+                return;
+            }
+            long baseTimestamp = ((DefaultRecordBatch) batch).baseTimestamp();
+            Long appendTime = batch.timestampType() == TimestampType.LOG_APPEND_TIME ? batch.maxTimestamp() : null;
+            ByteBuffer records = stored.position(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
+            while (records.hasRemaining() && wantsBefore(batch.nextOffset())) {
+                int start = records.position();
+                int length = ByteUtils.readVarint(records);
+                int end = records.position() + length;
+                records.get(); // the attributes
+                ByteUtils.readVarlong(records); // the timestamp
+                if (wants(batch.baseOffset() + ByteUtils.readVarint(records))) {
+                    show(DefaultRecord.readFrom(
+                            records.position(start),
+                            batch.baseOffset(),
+                            baseTimestamp,
+                            batch.baseSequence(),
+                            appendTime));
+                }
+                records.position(end);
+            }
+        }
+
+        private void parseCompressed(RecordBatch batch) {
+            try (CloseableIterator<Record> records = batch.streamingIterator(BufferSupplier.NO_CACHING)) {
+                while (records.hasNext() && wantsBefore(batch.nextOffset())) {
+                    Record record = records.next();
+                    if (wants(record.offset())) {
+                        show(record);
                     }
                 }
             }
-            next = batch.nextOffset();
         }
-        return next;
+
+        private boolean wantsBefore(long offset) {
+            return !isDone() && offsets.get(index) < offset;
+        }
+
+        private boolean wants(long offset) {
+            skipTo(offset);
+            return wantsBefore(offset + 1);
+        }
+
+        private void skipTo(long offset) {
+            while (wantsBefore(offset)) {
+                index++;
+            }
+        }
+
+        private void show(Record record) {
+            index = visitor.test(record) ? index + 1 : offsets.size();
+        }
     }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.durable;
 
+import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.http.Answers;
-import io.tailrace.gateway.http.HttpMemory;
 import io.tailrace.gateway.login.Login;
 import io.tailrace.gateway.loop.ExpiryTimer;
 import io.tailrace.gateway.loop.LoopDependencies;
@@ -12,11 +12,11 @@ import io.tailrace.protocol.streams.StreamReply.Status;
 import io.tailrace.protocol.streams.StreamRequest;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.RoutingContext;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A long poll or a stream of server-sent events. It has one read in flight, and begins the next when the connection has
@@ -30,24 +30,39 @@ final class LiveReader implements Pulsed {
     /** The connection is reset after this many pings in which it has not accepted a piece. */
     private static final int MAX_STALLED_PINGS = 3;
 
-    /** Sending many empty lines as events makes them this much larger, and they are copied once. */
-    private static final int MAX_GROWTH = 8;
+    /** Covers a piece as events, which is six times larger if it has only empty lines, and its copies. */
+    private static final int PIECE_HEAP_BYTES = 8 * HttpReplies.SMALL_BYTES;
+
+    private static final long MEMORY_RETRY_MS = 250;
 
     private final RoutingContext ctx;
     private final HttpServerResponse response;
     private final LoopDependencies shared;
+    private final DurableStreams streams;
     private final Function<StreamRequest, Future<StreamReply>> reads;
     private final long startMs = SteadyClock.nowMs();
     private long expiryTimer = ExpiryTimer.NONE;
+    private @Nullable Runnable onExpiry;
+    private boolean hasEvents;
     private boolean isWriting;
     private int stalledPings;
     private boolean isOver;
 
-    LiveReader(RoutingContext ctx, LoopDependencies shared, Function<StreamRequest, Future<StreamReply>> reads) {
+    LiveReader(
+            RoutingContext ctx,
+            LoopDependencies shared,
+            DurableStreams streams,
+            Function<StreamRequest, Future<StreamReply>> reads) {
         this.ctx = ctx;
         this.response = ctx.response();
         this.shared = shared;
+        this.streams = streams;
         this.reads = reads;
+    }
+
+    /** Sets the response to a token that expires during the wait. With 401, a stock client would not try its next token. */
+    void onExpiry(Runnable response) {
+        onExpiry = response;
     }
 
     /** Runs the first read, and passes on its reply unless the request has ended meanwhile. */
@@ -63,14 +78,16 @@ final class LiveReader implements Pulsed {
             ExpiryTimer.cancel(expiryTimer, shared);
         });
         reads.apply(request).onSuccess(reply -> {
-            if (!isOver) {
+            recheck();
+            if (!isOver && !response.ended()) {
                 onReply.accept(reply);
             }
         });
     }
 
     /** Begins the events with the reply to the first read. */
-    void follow(StreamRequest request, StreamReply first) {
+    void follow(StreamRequest request, byte[] partial, StreamReply first) {
+        hasEvents = true;
         response.putHeader("content-type", "text/event-stream")
                 .putHeader("cache-control", "no-cache, no-store")
                 .putHeader("x-accel-buffering", "no")
@@ -80,54 +97,65 @@ final class LiveReader implements Pulsed {
         }
         shared.loop().metrics().streams(1);
         ctx.addEndHandler(any -> shared.loop().metrics().streams(-1));
-        deliver(request, new EventEncoder(HttpReplies.cursor(ctx.queryParams().get("cursor"))), first);
+        deliver(request, new EventEncoder(HttpReplies.cursor(ctx.queryParams().get("cursor")), partial), first);
     }
 
     private void deliver(StreamRequest request, EventEncoder encoder, StreamReply reply) {
-        long bytes = HttpReplies.bytes(reply);
         if (reply.status() != Status.OK) {
             drain(0);
-            return;
+        } else if (HttpReplies.bytes(reply) <= HttpReplies.SMALL_BYTES) {
+            proceed(request, encoder, reply, write(encoder, reply, BodyPieces.of(reply, new byte[0])));
+        } else {
+            WaitingReplies.OF_THIS_PROCESS
+                    .reserve(shared.context(), reply, PIECE_HEAP_BYTES)
+                    .onSuccess(memory -> proceed(
+                            request, encoder, reply, writeLarge(encoder, reply).andThen(done -> memory.close())))
+                    .onFailure(full -> retry(request, encoder));
         }
-        Future<Void> sent =
-                bytes <= HttpReplies.SMALL_BYTES ? write(encoder.encode(reply), 0) : writeLarge(encoder, reply);
+    }
+
+    /** Reads again later, or ends the events if the client can resume. */
+    private void retry(StreamRequest request, EventEncoder encoder) {
+        if (SteadyClock.nowMs() - startMs >= LIFETIME_MS) {
+            drain(0);
+        } else {
+            shared.context().setTimer(MEMORY_RETRY_MS, due -> read(request, encoder));
+        }
+    }
+
+    private void proceed(StreamRequest request, EventEncoder encoder, StreamReply reply, Future<Void> sent) {
         sent.onFailure(lost -> drain(0)).onSuccess(done -> {
-            if (isOver || reply.closed() || SteadyClock.nowMs() - startMs >= LIFETIME_MS && encoder.isFlushed()) {
+            if (reply.closed() || SteadyClock.nowMs() - startMs >= LIFETIME_MS && encoder.isFlushed()) {
                 drain(0);
             } else {
-                reads.apply(StreamRequest.read(
-                                request.topic(), request.name(), reply.offset(), RequestChecks.MAX_WAIT_MS))
-                        .onSuccess(next -> deliver(request, encoder, next));
+                read(
+                        StreamRequest.read(request.topic(), request.name(), reply.offset(), RequestChecks.MAX_WAIT_MS),
+                        encoder);
             }
         });
     }
 
-    private Future<Void> writeLarge(EventEncoder encoder, StreamReply reply) {
-        Runnable endWait = WaitingReplies.OF_THIS_PROCESS.add(reply);
-        if (endWait == null) {
-            return Future.failedFuture("too many large reads are waiting");
+    private void read(StreamRequest request, EventEncoder encoder) {
+        if (!isOver) {
+            reads.apply(request).onSuccess(reply -> deliver(request, encoder, reply));
         }
-        return HttpMemory.ofThisProcess()
-                .take(shared.context(), (long) HttpReplies.bytes(reply) * MAX_GROWTH)
-                .andThen(done -> endWait.run())
-                .compose(share -> {
-                    Buffer events = encoder.encode(reply);
-                    share.shrink(events.length());
-                    return StalledReaders.watch(ctx, write(events, 0)).andThen(done -> share.close());
-                });
     }
 
-    private Future<Void> write(Buffer events, int start) {
+    private Future<Void> writeLarge(EventEncoder encoder, StreamReply reply) {
+        return streams.beforeStop(
+                () -> StalledReaders.watch(ctx, write(encoder, reply, BodyPieces.of(reply, new byte[0]))));
+    }
+
+    private Future<Void> write(EventEncoder encoder, StreamReply reply, BodyPieces body) {
         recheck();
         if (isOver || response.ended()) {
             return Future.failedFuture("the response has ended");
         }
-        int end = Math.min(events.length(), start + HttpReplies.SMALL_BYTES);
         isWriting = true;
         stalledPings = 0;
-        return response.write(events.slice(start, end)).compose(written -> {
-            isWriting = false;
-            return end == events.length() ? Future.succeededFuture() : write(events, end);
+        return response.write(encoder.encode(reply, body)).compose(written -> {
+            isWriting = !body.isDone();
+            return body.isDone() ? Future.succeededFuture() : write(encoder, reply, body);
         });
     }
 
@@ -142,9 +170,21 @@ final class LiveReader implements Pulsed {
 
     @Override
     public void recheck() {
-        if (!isOver
-                && shared.authenticator().whyLoggedOut(Login.visitor(ctx)) != null
-                && (response.headWritten() || Answers.confirmLogin(ctx))) {
+        Visitor visitor = Login.visitor(ctx);
+        if (isOver || shared.authenticator().whyLoggedOut(visitor) == null) {
+            return;
+        }
+        // An expiry lets a response or an event end that has begun, because a stock client gives up after a reset.
+        if (!StreamAccess.isRevoked(shared, visitor)) {
+            if (response.headWritten() && (isWriting || !hasEvents)) {
+                return;
+            }
+            if (!response.headWritten() && onExpiry != null) {
+                onExpiry.run();
+                return;
+            }
+        }
+        if (response.headWritten() || Answers.confirmLogin(ctx)) {
             drain(0);
         }
     }
@@ -156,8 +196,8 @@ final class LiveReader implements Pulsed {
         }
         if (!response.headWritten()) {
             HttpReplies.error(ctx, StreamReply.error(Status.UNAVAILABLE, "the node is stopping or busy"));
-        } else if (isWriting || !response.isChunked()) {
-            response.reset().onFailure(lost -> {});
+        } else if (isWriting || !hasEvents) {
+            StalledReaders.disconnect(ctx);
         } else {
             response.end().onFailure(lost -> {});
         }

@@ -18,12 +18,15 @@ final class RecentMessages {
 
     private record Added(String name, long atMs, long bytes) {}
 
-    private final Map<String, Deque<Message>> byStream = new HashMap<>();
+    /** @param previousTail the stream has no message from this offset up to this one */
+    private record Kept(Message message, long previousTail) {}
+
+    private final Map<String, Deque<Kept>> byStream = new HashMap<>();
     private final Deque<Added> order = new ArrayDeque<>();
     private long heapBytes;
 
-    void add(String name, Message message, long nowMs) {
-        byStream.computeIfAbsent(name, any -> new ArrayDeque<>(2)).add(message);
+    void add(String name, Message message, long previousTail, long nowMs) {
+        byStream.computeIfAbsent(name, any -> new ArrayDeque<>(2)).add(new Kept(message, previousTail));
         Added added =
                 new Added(name, nowMs, 320L + name.length() + message.value().remaining());
         order.add(added);
@@ -32,24 +35,25 @@ final class RecentMessages {
 
     /** Returns the messages after a position, or none if the first of them is not here. */
     List<Message> after(String name, StreamOffset from) {
-        Deque<Message> messages = byStream.get(name);
+        Deque<Kept> messages = byStream.get(name);
         List<Message> newestFirst = new ArrayList<>();
-        for (Message message : messages == null ? List.<Message>of() : messages.reversed()) {
-            if (message.offset() < from.logOffset()) {
+        for (Kept kept : messages == null ? List.<Kept>of() : messages.reversed()) {
+            if (kept.message.offset() < from.logOffset()) {
                 break;
             }
-            newestFirst.add(message);
+            newestFirst.add(kept.message);
+            if (kept.previousTail <= from.logOffset()) {
+                return newestFirst.reversed();
+            }
         }
-        return newestFirst.isEmpty() || newestFirst.getLast().number() != from.count() + 1
-                ? List.of()
-                : newestFirst.reversed();
+        return List.of();
     }
 
     void trim(long maxBytes, long nowMs) {
         while (!order.isEmpty() && (heapBytes > maxBytes || nowMs - order.element().atMs > KEEP_MS)) {
             Added oldest = order.remove();
             heapBytes -= oldest.bytes;
-            Deque<Message> messages = Objects.requireNonNull(byStream.get(oldest.name));
+            Deque<Kept> messages = Objects.requireNonNull(byStream.get(oldest.name));
             messages.remove();
             if (messages.isEmpty()) {
                 byStream.remove(oldest.name);

@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
 /** Checks the form and the limits of a request, wherever it comes from. */
 final class RequestChecks {
 
-    static final int MAX_APPEND_BYTES = 1_000_000;
+    static final int MAX_APPEND_BYTES = 16 << 20;
     static final int MAX_WAIT_MS = 20_000;
     static final String TOO_LARGE =
             "an append has at most " + MAX_APPEND_BYTES + " bytes and " + StreamWire.MAX_MESSAGES + " messages";
 
     private static final int MAX_NAME_BYTES = 1_024;
 
-    /** With these limits, the largest append and its header fit into the default {@code max.message.bytes}. */
+    /** With these limits, a header has at most 48 KB. */
     private static final int MAX_TEXT_BYTES = 256;
 
     private static final int MAX_PRODUCER_ID_BYTES = 160;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.durable;
 
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
 import io.tailrace.gateway.http.HttpMemory;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -45,12 +47,19 @@ final class StalledReaders {
         return outcome.future().andThen(done -> ctx.vertx().cancelTimer(timer));
     }
 
-    /** Drops the unsent data. With HTTP/1, a reset would wait until the client has read it. */
+    /**
+     * Drops the unsent data. With HTTP/1, the response's own reset would wait until the client has read it. With HTTP/1.0,
+     * which nginx speaks by default, only a TCP reset tells a cut response from a whole one.
+     */
     @SuppressWarnings("FutureReturnValueIgnored") // a failed close leaves nothing to do
     static void disconnect(RoutingContext ctx) {
         if (ctx.request().version() != HttpVersion.HTTP_2
                 && ctx.request().connection() instanceof HttpServerConnection connection) {
-            connection.channelHandlerContext().close();
+            ChannelHandlerContext socket = connection.channelHandlerContext();
+            if (socket.channel().isOpen()) {
+                socket.channel().config().setOption(ChannelOption.SO_LINGER, 0);
+            }
+            socket.close();
         } else {
             ctx.response().reset().onFailure(lost -> {});
         }

@@ -11,8 +11,9 @@ import java.util.List;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
 import org.jspecify.annotations.Nullable;
 
 /** The records of the writes that a partition appends together. */
@@ -23,7 +24,16 @@ final class StreamBatch {
 
     private static final ByteBuffer NO_MESSAGE = ByteBuffer.allocate(0);
 
-    private final List<SimpleRecord> records = new ArrayList<>();
+    /** A batch with more records is compressed, because each record repeats the name of its stream. */
+    private static final int MAX_UNCOMPRESSED_RECORDS = 10_000;
+
+    private static final int COMPRESSED_BYTES = 256 * 1024;
+
+    /** @param state the header of the write's last record; null for a deletion */
+    private record Added(StreamRequest write, long count, byte @Nullable [] state, long timestampMs) {}
+
+    private final List<Added> writes = new ArrayList<>();
+    private int size;
     private long bytes;
 
     /** Estimates the size of a write's records. */
@@ -35,27 +45,50 @@ final class StreamBatch {
 
     /** Adds one record for each message. A write without messages has an empty record, and a deletion a tombstone. */
     void add(StreamRequest write, StreamState after, long timestampMs) {
-        ByteBuffer key = ByteBuffer.wrap(write.name().getBytes(UTF_8));
-        List<ByteBuffer> messages = write.messages();
-        for (int i = 1; i < messages.size(); i++) {
-            add(timestampMs, key, messages.get(i - 1), StreamState.header(after.count() - messages.size() + i), write);
-        }
         byte[] state = after.exists() ? after.header() : null;
-        add(
-                timestampMs,
-                key,
-                state == null ? null : messages.isEmpty() ? NO_MESSAGE : messages.getLast(),
-                state,
-                write);
+        writes.add(new Added(write, after.count(), state, timestampMs));
+        size += Math.max(1, write.messages().size());
         bytes += bytes(write) + (state == null ? 0 : state.length);
     }
 
-    private void add(
-            long timestampMs,
-            ByteBuffer key,
-            @Nullable ByteBuffer value,
-            byte @Nullable [] header,
-            StreamRequest write) {
+    int size() {
+        return size;
+    }
+
+    long sizeBytes() {
+        return bytes;
+    }
+
+    /** Encodes the records. Any thread may call this, once all writes are added. */
+    MemoryRecords build() {
+        boolean compresses = size > MAX_UNCOMPRESSED_RECORDS;
+        try (MemoryRecordsBuilder records = MemoryRecords.builder(
+                ByteBuffer.allocate(compresses ? COMPRESSED_BYTES : Math.toIntExact(bytes)),
+                compresses ? Compression.zstd().level(1).build() : Compression.NONE,
+                TimestampType.CREATE_TIME,
+                0)) {
+            writes.forEach(added -> append(added, records));
+            return records.build();
+        }
+    }
+
+    private static void append(Added added, MemoryRecordsBuilder records) {
+        ByteBuffer key = ByteBuffer.wrap(added.write.name().getBytes(UTF_8));
+        List<ByteBuffer> messages = added.write.messages();
+        for (int i = 1; i < messages.size(); i++) {
+            byte[] number = StreamState.header(added.count - messages.size() + i);
+            records.append(
+                    added.timestampMs, key.duplicate(), messages.get(i - 1).duplicate(), headers(number, added.write));
+        }
+        ByteBuffer last = messages.isEmpty() ? NO_MESSAGE : messages.getLast();
+        records.append(
+                added.timestampMs,
+                key.duplicate(),
+                added.state == null ? null : last.duplicate(),
+                headers(added.state, added.write));
+    }
+
+    private static Header[] headers(byte @Nullable [] header, StreamRequest write) {
         List<Header> headers = new ArrayList<>(2);
         if (header != null) {
             headers.add(new RecordHeader(StreamState.HEADER, header));
@@ -63,22 +96,6 @@ final class StreamBatch {
         if (!write.sender().isEmpty()) {
             headers.add(new RecordHeader(Visitor.SENDER_HEADER, write.sender().getBytes(UTF_8)));
         }
-        records.add(new SimpleRecord(
-                timestampMs,
-                key.duplicate(),
-                value == null ? null : value.duplicate(),
-                headers.toArray(Header[]::new)));
-    }
-
-    int size() {
-        return records.size();
-    }
-
-    long sizeBytes() {
-        return bytes;
-    }
-
-    MemoryRecords build() {
-        return MemoryRecords.withRecords(Compression.NONE, records.toArray(SimpleRecord[]::new));
+        return headers.toArray(Header[]::new);
     }
 }

@@ -13,6 +13,7 @@ import io.tailrace.gateway.durable.StreamMachine.Clocks;
 import io.tailrace.gateway.durable.StreamMachine.Effect;
 import io.tailrace.gateway.log.KeyIndexes;
 import io.tailrace.gateway.log.LogShards;
+import io.tailrace.log.LogConfig;
 import io.tailrace.protocol.streams.StreamReply;
 import io.tailrace.protocol.streams.StreamReply.Status;
 import io.tailrace.protocol.streams.StreamRequest;
@@ -26,10 +27,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,6 +54,13 @@ final class StreamHost {
     private static final long TICK_MS = 250;
     private static final long SWEEP_MS = 10_000;
     private static final long FIND_END_RETRY_MS = 50;
+
+    /** A commit, or a reply of the shard, proves for this long that the node still leads. */
+    private static final long CONFIRMED_MS = 50;
+
+    /** A worker encodes a larger batch. */
+    private static final long SMALL_BATCH_BYTES = 512 * 1024;
+
     private static final short ACKS_ALL = -1;
 
     private final ContextInternal context;
@@ -59,7 +68,7 @@ final class StreamHost {
     private final MetadataView metadata;
     private final LogShards logs;
     private final KeyRecords records;
-    private final Predicate<TopicImage> isCompacted;
+    private final Function<TopicImage, LogConfig> configs;
     private final Map<PartitionKey, Led> partitions = new HashMap<>();
     private volatile int reads;
     private volatile long cacheBytes;
@@ -74,13 +83,13 @@ final class StreamHost {
             MetadataView metadata,
             LogShards logs,
             KeyIndexes indexes,
-            Predicate<TopicImage> isCompacted) {
+            Function<TopicImage, LogConfig> configs) {
         this.context = context;
         this.nodeId = nodeId;
         this.metadata = metadata;
         this.logs = logs;
         this.records = new KeyRecords(context, metadata, logs, indexes);
-        this.isCompacted = isCompacted;
+        this.configs = configs;
     }
 
     static Clocks clocks() {
@@ -110,8 +119,17 @@ final class StreamHost {
         }
         count(isWrite ? 0 : 1, bytes);
         Promise<StreamReply> ticket = Promise.promise();
-        led(partition, leaderEpoch).step(machine -> machine.onRequest(ticket, request, clocks()));
-        return ticket.future().andThen(done -> count(isWrite ? 0 : -1, -bytes));
+        Led led = led(partition, leaderEpoch);
+        led.step(machine -> machine.onRequest(ticket, request, clocks()));
+        return (isWrite ? ticket.future() : ticket.future().compose(led::confirm))
+                .andThen(done -> count(isWrite ? 0 : -1, -bytes));
+    }
+
+    /** Starts the machine of a partition that this node leads, so that its streams expire without requests. */
+    void watch(PartitionKey partition, int leaderEpoch) {
+        if (leads(metadata.image(), partition, leaderEpoch)) {
+            led(partition, leaderEpoch).step(machine -> {});
+        }
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // only this event loop writes
@@ -190,13 +208,44 @@ final class StreamHost {
         private final int leaderEpoch;
         private final long imageVersion = metadata.image().version();
         private final StreamMachine<Promise<StreamReply>> machine = new StreamMachine<>(clocks());
+        private final ExpiryScan expiries;
         private long configVersion = -1;
+        private boolean freesSpace;
+        private long confirmedMs = SteadyClock.nowMs() - CONFIRMED_MS;
+        private @Nullable Future<Long> confirmation;
         private boolean isPollDue;
         private boolean isOver;
 
         Led(PartitionKey partition, int leaderEpoch) {
             this.partition = partition;
             this.leaderEpoch = leaderEpoch;
+            this.expiries = new ExpiryScan(
+                    partition,
+                    records,
+                    name -> serve(partition, leaderEpoch, StreamRequest.head(partition.topic(), name)));
+        }
+
+        /**
+         * Passes on a reply that tells where a stream ends only if the shard still serves the partition. Another node may
+         * lead and have later writes, although this node's metadata does not say so.
+         */
+        Future<StreamReply> confirm(StreamReply reply) {
+            long nowMs = SteadyClock.nowMs();
+            if (!reply.upToDate() && reply.status() != Status.NOT_FOUND && reply.status() != Status.GONE
+                    || nowMs - confirmedMs < CONFIRMED_MS) {
+                return Future.succeededFuture(reply);
+            }
+            if (confirmation == null || confirmation.isComplete()) {
+                confirmation = committedEnd().onSuccess(end -> confirmedMs = nowMs);
+            }
+            return confirmation
+                    .map(reply)
+                    .otherwise(failure -> StreamReply.error(Status.UNAVAILABLE, describe(failure)));
+        }
+
+        private Future<Long> committedEnd() {
+            return records.offset(
+                    partition, leaderEpoch, Isolation.READ_COMMITTED, ListOffsetsRequest.LATEST_TIMESTAMP);
         }
 
         /** Passes an event to the machine. Its effects follow in a later task, so that the queued requests share a batch. */
@@ -215,8 +264,11 @@ final class StreamHost {
             step(machine -> machine.onSweep(clocks()));
             records.logStart(partition)
                     .onSuccess(offset -> step(machine -> machine.onLogStart(offset)))
+                    .compose(start -> freesSpace
+                            ? committedEnd().compose(end -> expiries.run(start, end, clocks().wallMs()))
+                            : Future.succeededFuture())
                     .onFailure(failure ->
-                            LOG.debug("{}: cannot find the log's start", partition.topicPartition(), failure));
+                            LOG.debug("{}: cannot look for ended streams now", partition.topicPartition(), failure));
         }
 
         private void poll() {
@@ -225,12 +277,18 @@ final class StreamHost {
                 ClusterImage image = metadata.image();
                 if (image.version() != configVersion) {
                     configVersion = image.version();
-                    machine.setCompacted(
-                            image.topic(partition.topicId()).filter(isCompacted).isPresent());
+                    image.topic(partition.topicId()).ifPresent(this::configure);
                 }
                 machine.poll(CACHE_BYTES / partitions.size(), clocks()).forEach(this::perform);
                 startTimers(machine.hasRequests());
             }
+        }
+
+        private void configure(TopicImage topic) {
+            LogConfig config = configs.apply(topic);
+            freesSpace = Retention.freesEndedStreams(config);
+            machine.setCompacted(Retention.keepsOnlyLastMessage(config));
+            machine.setGivesIds(StreamTopics.isVersion2(topic.configs()));
         }
 
         void close() {
@@ -245,7 +303,7 @@ final class StreamHost {
             switch (effect) {
                 case Effect.Reply<Promise<StreamReply>> it -> it.ticket().complete(it.reply());
                 case Effect.FindEnd<Promise<StreamReply>> it -> findEnd();
-                case Effect.Write<Promise<StreamReply>> it -> write(it.batch());
+                case Effect.Write<Promise<StreamReply>> it -> write(it);
                 case Effect.Load<Promise<StreamReply>> it ->
                     records.load(partition, it.name(), it.until())
                             .onSuccess(state -> step(machine -> machine.onLoaded(it.name(), state, clocks())))
@@ -267,7 +325,7 @@ final class StreamHost {
          * has an end that no earlier write can follow.
          */
         private void findEnd() {
-            records.offset(partition, leaderEpoch, Isolation.READ_COMMITTED, ListOffsetsRequest.LATEST_TIMESTAMP)
+            committedEnd()
                     .compose(committed -> records.offset(
                                     partition, leaderEpoch, Isolation.LOG_END, ListOffsetsRequest.LATEST_TIMESTAMP)
                             .compose(end -> end.equals(committed)
@@ -278,19 +336,23 @@ final class StreamHost {
                             FIND_END_RETRY_MS, due -> step(machine -> machine.onEnd(OptionalLong.empty()))));
         }
 
-        private void write(MemoryRecords batch) {
-            Append.Part part = new Append.Part(partition, leaderEpoch, batch.buffer());
-            logs.ask(
+        private void write(Effect.Write<?> write) {
+            long startMs = SteadyClock.nowMs();
+            Future<MemoryRecords> built = write.writes().sizeBytes() <= SMALL_BATCH_BYTES
+                    ? Future.succeededFuture(write.batch())
+                    : context.executeBlocking(write::batch, false);
+            built.compose(batch -> logs.ask(
                             partition,
                             new Append(
                                     Append.Origin.STREAMS,
                                     ACKS_ALL,
-                                    SteadyClock.nowMs() + WRITE_TIMEOUT_MS,
-                                    List.of(part)))
+                                    startMs + WRITE_TIMEOUT_MS,
+                                    List.of(new Append.Part(partition, leaderEpoch, batch.buffer())))))
                     .map(reply -> reply.results().getFirst())
                     .otherwise(failure -> Append.Result.refused(Errors.UNKNOWN_SERVER_ERROR, describe(failure)))
                     .onSuccess(result -> step(machine -> {
                         if (result.error() == Errors.NONE) {
+                            confirmedMs = SteadyClock.nowMs();
                             machine.onWritten(result.baseOffset(), clocks());
                         } else {
                             machine.onWriteFailed(error(result), clocks());
@@ -311,7 +373,7 @@ final class StreamHost {
             case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE ->
                 StreamReply.error(
                         Status.TOO_LARGE,
-                        "the records of this write exceed the topic's max.message.bytes; each message is a record that repeats the stream's name");
+                        "the records of this write exceed the topic's max.message.bytes or segment.bytes; each message is a record that repeats the stream's name");
             case INVALID_RECORD, INVALID_TIMESTAMP -> StreamReply.error(Status.INVALID, text);
             case NOT_ENOUGH_REPLICAS -> StreamReply.error(Status.UNAVAILABLE, text);
             default -> StreamReply.error(Status.UNKNOWN, text);

@@ -44,6 +44,10 @@ final class StreamMachine<T> {
     static final long QUEUE_MS = 5_000;
 
     private static final long BATCH_BYTES = 256 * 1024;
+
+    /** Live readers get a write with more messages from the log, because each cached message has an overhead. */
+    private static final int MAX_RECENT_MESSAGES = 1_000;
+
     private static final long UNKNOWN = -1;
 
     /** The steady clock measures waits and TTLs; the wall clock gives timestamps and dates of expiry. */
@@ -59,7 +63,12 @@ final class StreamMachine<T> {
         /** Asks for the state of a key, from the records before an offset. */
         record Load<T>(String name, long until) implements Effect<T> {}
 
-        record Write<T>(MemoryRecords batch) implements Effect<T> {}
+        record Write<T>(StreamBatch writes) implements Effect<T> {
+
+            MemoryRecords batch() {
+                return writes.build();
+            }
+        }
 
         /** Leaves a read to the host, which finds the messages in the log and replies. */
         record Scan<T>(T ticket, String name, StreamState state, StreamOffset from) implements Effect<T> {}
@@ -137,18 +146,23 @@ final class StreamMachine<T> {
     private long committedEnd = UNKNOWN;
     private boolean isFindingEnd;
     private boolean isCompacted;
+    private boolean givesIds;
     private long idleBytes;
-
-    /** No stream with a TTL that is not in memory was used after this time. Reads leave no other trace. */
-    private long forgottenUseMs;
+    private long maxCacheBytes;
+    private final ForgottenUses forgotten;
 
     StreamMachine(Clocks now) {
-        this.forgottenUseMs = now.steadyMs;
+        this.forgotten = new ForgottenUses(now.steadyMs);
     }
 
     /** Compaction keeps only a stream's last record, so each later write must list all producers. */
     void setCompacted(boolean isCompacted) {
         this.isCompacted = isCompacted;
+    }
+
+    /** New streams get an id only if all nodes can read it in an offset. */
+    void setGivesIds(boolean givesIds) {
+        this.givesIds = givesIds;
     }
 
     void onRequest(T ticket, StreamRequest request, Clocks now) {
@@ -198,7 +212,7 @@ final class StreamMachine<T> {
     private void read(Entry entry, StreamState state, Call call, Clocks now) {
         StreamOffset from = call.from != null ? call.from : ReadRules.resolve(state, call.request.offset());
         call.from = from;
-        if (from.logOffset() > state.tail() && from.logOffset() > committedEnd) {
+        if (from.streamId() == state.id() && from.logOffset() > state.tail() && from.logOffset() > committedEnd) {
             // This node may have lost the leadership without knowing it.
             reply(call, StreamReply.error(Status.UNAVAILABLE, "the offset is beyond the end of the partition"));
         } else if (!ReadRules.contains(state, from)) {
@@ -206,9 +220,9 @@ final class StreamMachine<T> {
                     call,
                     ReadRules.gone(
                             state,
-                            new StreamOffset(state.begin(), 0),
+                            state.start(),
                             "the offset is not one of this stream; it may have been deleted and created again"));
-        } else if (from.count() < state.count()) {
+        } else if (from.logOffset() < state.tail()) {
             List<Message> messages = recent.after(entry.name, from);
             effects.add(
                     messages.isEmpty()
@@ -262,7 +276,7 @@ final class StreamMachine<T> {
         Entry entry = activate(name);
         entry.isLoading = false;
         entry.state = state;
-        entry.usedMs = forgottenUseMs;
+        entry.usedMs = forgotten.lastUseMs(name);
         settle(entry, now);
     }
 
@@ -278,21 +292,32 @@ final class StreamMachine<T> {
         for (Staged write : inFlight) {
             long offset = baseOffset + write.lastIndex;
             StreamState state = write.after.exists() ? write.after.at(offset) : write.after;
+            StreamState before = write.entry.state;
             write.entry.state = state;
             write.entry.usedMs = now.steadyMs;
             if (write.call != null) {
                 StreamRequest request = write.call.request;
-                int after = request.messages().size();
-                for (ByteBuffer value : request.messages()) {
-                    after--;
-                    recent.add(request.name(), new Message(offset - after, state.count() - after, value), now.steadyMs);
-                }
+                remember(request, before != null && before.exists() ? before.tail() : state.begin(), state, now);
                 reply(
                         write.call,
                         state.reply(request.operation() == Operation.CREATE ? Status.CREATED : Status.OK, "", request));
             }
         }
         endBatch(now);
+    }
+
+    private void remember(StreamRequest write, long tailBefore, StreamState after, Clocks now) {
+        int left = write.messages().size();
+        if (left > MAX_RECENT_MESSAGES) {
+            return;
+        }
+        long previousTail = tailBefore;
+        for (ByteBuffer value : write.messages()) {
+            left--;
+            Message message = new Message(after.tail() - 1 - left, after.count() - left, value);
+            recent.add(write.name(), message, previousTail, now.steadyMs);
+            previousTail = message.offset() + 1;
+        }
     }
 
     /** @param error {@link Status#UNKNOWN} unless it is certain that the log does not have the batch */
@@ -302,7 +327,7 @@ final class StreamMachine<T> {
         for (Staged write : inFlight.reversed()) {
             if (error.status() == Status.UNKNOWN) {
                 committedEnd = UNKNOWN;
-                forgottenUseMs = now.steadyMs;
+                forgotten.add(write.entry.name, now.steadyMs, maxCacheBytes / 2);
                 write.entry.state = null;
             }
             if (write.call == null) {
@@ -381,6 +406,7 @@ final class StreamMachine<T> {
      * @param cacheBytes the heap for recent messages and for streams without requests
      */
     List<Effect<T>> poll(long cacheBytes, Clocks now) {
+        maxCacheBytes = cacheBytes;
         if (committedEnd != UNKNOWN && inFlight.isEmpty()) {
             startWork(now);
         } else if (committedEnd == UNKNOWN && !ready.isEmpty() && !isFindingEnd) {
@@ -400,7 +426,7 @@ final class StreamMachine<T> {
         idle.remove(entry.name);
         idleBytes -= entry.heapBytes;
         if (entry.state != null && entry.state.settings().ttlSeconds() != StreamSettings.NEVER) {
-            forgottenUseMs = Math.max(forgottenUseMs, entry.usedMs);
+            forgotten.add(entry.name, entry.usedMs, maxCacheBytes / 2);
         }
     }
 
@@ -421,7 +447,7 @@ final class StreamMachine<T> {
             }
         }
         if (!inFlight.isEmpty()) {
-            effects.add(new Effect.Write<>(batch.build()));
+            effects.add(new Effect.Write<>(batch));
         }
     }
 
@@ -456,7 +482,8 @@ final class StreamMachine<T> {
                 return false;
             }
             entry.usedMs = now.steadyMs;
-            StreamState after = WriteChecks.apply(state, request);
+            StreamState after =
+                    WriteChecks.apply(state, request, givesIds ? Math.max(1, now.wallMs) : StreamOffset.NO_ID);
             add(entry, entry.queue.remove(), request, isCompacted ? after.withTable() : after, batch, now);
             if (call.needsOwnBatch) {
                 return false;

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param producers the last write of each recent producer, the most recent last
  * @param byProducer whether the last of these made the last write
  * @param sinceTable the number of records after the last one whose header lists all producers
+ * @param id see {@link StreamOffset#streamId}
  */
 record StreamState(
         Kind kind,
@@ -34,7 +35,8 @@ record StreamState(
         String streamSeq,
         List<Producer> producers,
         boolean byProducer,
-        int sinceTable) {
+        int sinceTable,
+        long id) {
 
     static final String HEADER = "tailrace.stream";
     static final int MAX_PRODUCERS = 256;
@@ -59,20 +61,24 @@ record StreamState(
     }
 
     private static StreamState withoutStream(Kind kind) {
-        return new StreamState(kind, StreamSettings.NONE, 0, 0, 0, "", List.of(), false, 0);
+        return new StreamState(kind, StreamSettings.NONE, 0, 0, 0, "", List.of(), false, 0, StreamOffset.NO_ID);
     }
 
     /** Returns the state before the first write of a new stream. */
-    static StreamState empty(StreamSettings settings) {
-        return new StreamState(Kind.OPEN, settings, PENDING, PENDING, 0, "", List.of(), false, 0);
+    static StreamState empty(StreamSettings settings, long id) {
+        return new StreamState(Kind.OPEN, settings, PENDING, PENDING, 0, "", List.of(), false, 0, id);
     }
 
     boolean exists() {
         return kind == Kind.OPEN || kind == Kind.CLOSED;
     }
 
+    StreamOffset start() {
+        return new StreamOffset(begin, 0, id);
+    }
+
     StreamOffset end() {
-        return new StreamOffset(tail, count);
+        return new StreamOffset(tail, count, id);
     }
 
     Optional<Producer> producer(String id) {
@@ -100,12 +106,13 @@ record StreamState(
                 write.streamSeq().isEmpty() ? streamSeq : write.streamSeq(),
                 known,
                 write.producer().isPresent(),
-                known.size() <= FEW_PRODUCERS || since >= known.size() ? 0 : since);
+                known.size() <= FEW_PRODUCERS || since >= known.size() ? 0 : since,
+                id);
     }
 
     /** Returns this state with a header that lists all producers, and so needs no older record. */
     StreamState withTable() {
-        return new StreamState(kind, settings, begin, tail, count, streamSeq, producers, byProducer, 0);
+        return new StreamState(kind, settings, begin, tail, count, streamSeq, producers, byProducer, 0, id);
     }
 
     private static List<Producer> with(List<Producer> older, List<Producer> newer) {
@@ -121,7 +128,7 @@ record StreamState(
     StreamState at(long offset) {
         long first = begin == PENDING ? offset - Math.max(0, count - 1) : begin;
         long end = tail != PENDING ? tail : count == 0 ? first : offset + 1;
-        return new StreamState(kind, settings, first, end, count, streamSeq, producers, byProducer, sinceTable);
+        return new StreamState(kind, settings, first, end, count, streamSeq, producers, byProducer, sinceTable, id);
     }
 
     /** Returns the header of a write's last record. */
@@ -136,7 +143,7 @@ record StreamState(
         List<Producer> listed = sinceTable == 0 ? producers : byProducer ? List.of(producers.getLast()) : List.of();
         out.number(listed.size());
         listed.forEach(out::producer);
-        return out.flag(byProducer).number(sinceTable).toBytes();
+        return out.flag(byProducer).number(sinceTable).number(id).toBytes();
     }
 
     /** Returns the header of a message that another one of the same write follows. */
@@ -192,7 +199,8 @@ record StreamState(
                 streamSeq,
                 List.copyOf(producers),
                 byProducer,
-                Math.clamp(in.number(), 0, MAX_PRODUCERS));
+                Math.clamp(in.number(), 0, MAX_PRODUCERS),
+                in.hasMore() ? in.number() : StreamOffset.NO_ID);
     }
 
     private static StreamWire.@Nullable Reader reader(Record record) {
@@ -240,7 +248,8 @@ record StreamState(
                 last.streamSeq,
                 with(List.of(), listed),
                 last.byProducer,
-                last.sinceTable);
+                last.sinceTable,
+                last.id);
     }
 
     /** Estimates the heap that this state takes. */

@@ -28,11 +28,11 @@ final class WriteChecks {
         return write.operation() == Operation.CREATE ? checkCreate(state, write) : checkAppend(state, write);
     }
 
-    /** Returns the state after an accepted write. */
-    static StreamState apply(StreamState state, StreamRequest write) {
+    /** Returns the state after an accepted write. A stream that it creates gets {@code newId}. */
+    static StreamState apply(StreamState state, StreamRequest write, long newId) {
         return switch (write.operation()) {
             case DELETE -> StreamState.MISSING;
-            case CREATE -> StreamState.empty(write.settings()).after(write);
+            case CREATE -> StreamState.empty(write.settings(), newId).after(write);
             default -> state.after(write);
         };
     }
@@ -116,10 +116,17 @@ final class WriteChecks {
                 || state.byProducer() && state.producers().getLast().equals(sent)) {
             return state.reply(Status.UNCHANGED, "", write);
         }
-        String before =
-                StreamOffset.isValid(write.offset()) ? write.offset() : new StreamOffset(state.begin(), 0).text();
+        String before = StreamOffset.isValid(write.offset())
+                ? write.offset()
+                : state.start().text();
         return new StreamReply(
                 Status.UNCHANGED, "", state.settings(), before, false, false, List.of(), state.producer(sent.id()));
+    }
+
+    private static boolean hasVersion(StreamState state, List<String> versions) {
+        String end = state.end().text();
+        return versions.contains(end)
+                || state.kind() == StreamState.Kind.OPEN && versions.contains(end + StreamRequest.WHILE_OPEN);
     }
 
     private static @Nullable StreamReply checkCondition(StreamState state, StreamRequest write) {
@@ -130,8 +137,7 @@ final class WriteChecks {
                     case StreamRequest.PRESENT -> state.exists();
                     default ->
                         state.exists()
-                                && List.of(write.offset().split(",", -1))
-                                        .contains(state.end().text());
+                                && hasVersion(state, List.of(write.offset().split(",", -1)));
                 };
         return holds
                 ? null

@@ -94,7 +94,7 @@ final class StreamFormatsTest {
             } catch (BadFrameException rejected) {
                 continue;
             }
-            assertThat(Json.decodeValue(HttpReplies.body(reply(StreamSettings.JSON, messages, false))))
+            assertThat(Json.decodeValue(HttpReplies.body(reply(StreamSettings.JSON, messages, false), new byte[0])))
                     .isEqualTo(Json.decodeValue(Buffer.buffer(body)));
         }
     }
@@ -114,14 +114,14 @@ final class StreamFormatsTest {
                     .mapToObj(any -> pieces.get(random.nextInt(pieces.size())))
                     .collect(Collectors.joining());
             ByteBuffer rest = text(sent);
-            EventEncoder encoder = new EventEncoder("1");
+            EventEncoder encoder = new EventEncoder("1", new byte[0]);
             StringBuilder received = new StringBuilder();
             while (rest.hasRemaining()) {
                 ByteBuffer append = rest.slice(rest.position(), 1 + random.nextInt(rest.remaining()));
                 rest.position(rest.position() + append.remaining());
-                List<Map.Entry<String, String>> events =
-                        parse(encoder.encode(reply("text/plain", List.of(append), !rest.hasRemaining()))
-                                .toString());
+                StreamReply reply = reply("text/plain", List.of(append), !rest.hasRemaining());
+                List<Map.Entry<String, String>> events = parse(
+                        encoder.encode(reply, BodyPieces.of(reply, new byte[0])).toString());
                 assertThat(events.stream().map(Map.Entry::getKey).toList())
                         .isIn(List.of("control"), List.of("data", "control"));
                 assertThat(new JsonObject(events.getLast().getValue()).getString("streamNextOffset"))
@@ -176,7 +176,8 @@ final class StreamFormatsTest {
                         "s",
                         List.of(new Producer("p", 1, 2)),
                         true,
-                        0));
+                        0,
+                        StreamOffset.NO_ID));
         assertThat(StreamState.number(record(header))).isEqualTo(3);
         header[0] = 2;
         assertThat(StreamState.of(record(header))).isEqualTo(StreamState.FOREIGN);
@@ -197,7 +198,7 @@ final class StreamFormatsTest {
         assertThat(StreamWire.isRead(StreamWire.encode(StreamRequest.read("t", "n", "-1", 0))))
                 .isTrue();
 
-        byte[] header = StreamState.empty(request.settings()).after(request).header();
+        byte[] header = StreamState.empty(request.settings(), 1).after(request).header();
         int rejected = 0;
         for (int i = 0; i < 10_000; i++) {
             assertThat(StreamState.merge(List.of(StreamState.of(record(damaged(header))))))

@@ -179,6 +179,17 @@ final class StreamMachineTest {
     }
 
     @Test
+    void theUseOfOtherStreamsDoesNotRenewAnEvictedOne() {
+        partition.cacheBytes = 0;
+        partition.ask(withTtl("idle", 10));
+        for (int second = 0; second < 10; second++) {
+            partition.nowMs += 1_000;
+            partition.ask(withTtl("busy" + second, 10));
+        }
+        assertThat(head("idle")).isEqualTo(Status.NOT_FOUND);
+    }
+
+    @Test
     void aWaitingReaderKeepsItsStreamAndLearnsOfItsDeletion() {
         String end = partition.ask(withTtl("s", 1)).offset();
         List<StreamReply> replies = new ArrayList<>();

@@ -15,11 +15,13 @@ import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.log.KeyIndexes;
 import io.tailrace.gateway.log.LogShards;
+import io.tailrace.log.LogConfig;
 import io.tailrace.log.disk.RealDisk;
 import io.tailrace.protocol.streams.StreamReply;
 import io.tailrace.protocol.streams.StreamReply.Status;
 import io.tailrace.protocol.streams.StreamRequest;
 import io.tailrace.protocol.streams.StreamRequest.Producer;
+import io.tailrace.protocol.streams.StreamSettings;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -32,6 +34,7 @@ import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.AfterEach;
@@ -78,7 +81,7 @@ final class StreamServiceTest {
     private int admitted(StreamRequest request, StreamRequest otherKind) throws Exception {
         cluster.set(true, partition(0, 1));
         ContextInternal context = (ContextInternal) vertx.getOrCreateContext();
-        StreamHost host = new StreamHost(context, 1, cluster, cluster, indexes, topic -> false);
+        StreamHost host = new StreamHost(context, 1, cluster, cluster, indexes, topic -> LogConfig.DEFAULT);
         return CompletableFuture.supplyAsync(
                         () -> {
                             List<Future<StreamReply>> replies = new ArrayList<>();
@@ -125,11 +128,52 @@ final class StreamServiceTest {
         assertThat(streams.ask(APPEND).await().status()).isEqualTo(Status.CONFLICT);
     }
 
+    @Test
+    void anAppendWithoutAProducerIsStoredOnceIfItsReplyIsLost() {
+        cluster.set(true, partition(0, 2));
+        ModelPartition leader = new ModelPartition();
+        leader.ask(StreamRequest.create("t", "s", StreamSettings.of("text/plain"), List.of()));
+        AtomicInteger attempts = new AtomicInteger();
+        DurableStreams streams = start((node, partition, epoch, request, timeoutMs) -> {
+            StreamReply reply = leader.ask(request);
+            leader.elect();
+            return Future.succeededFuture(
+                    attempts.incrementAndGet() % 2 == 0 ? reply : StreamReply.error(Status.UNKNOWN, "no reply"));
+        });
+        for (StreamRequest write : List.of(APPEND, APPEND, APPEND.withClose(true))) {
+            assertThat(streams.write(write).await().status()).isEqualTo(Status.OK);
+        }
+        assertThat(texts(leader.ask(StreamRequest.read("t", "s", StreamRequest.START, 0))))
+                .containsExactly("x", "x", "x");
+    }
+
+    @Test
+    void aStopWaitsForTheWritesInFlightAndRejectsNewOnes() {
+        cluster.set(true, partition(0, 2));
+        Promise<StreamReply> reply = Promise.promise();
+        DurableStreams streams = start((node, partition, epoch, request, timeoutMs) -> reply.future());
+        Future<StreamReply> inFlight = streams.write(APPEND);
+        Future<Void> drained = streams.drain();
+        assertThat(streams.write(APPEND).await().status()).isEqualTo(Status.UNAVAILABLE);
+        assertThat(drained.isComplete()).isFalse();
+        reply.complete(StreamReply.error(Status.CLOSED, "the stream is closed"));
+        drained.await();
+        assertThat(inFlight.await().status()).isEqualTo(Status.CLOSED);
+    }
+
     private DurableStreams start(DurableStreams.Leaders leaders) {
         return new DurableStreams(
                 vertx,
                 new DurableStreams.Dependencies(
-                        1, cluster, cluster, indexes, leaders, false, topic -> false, (what, status) -> {}));
+                        1,
+                        cluster,
+                        cluster,
+                        indexes,
+                        leaders,
+                        false,
+                        1,
+                        topic -> LogConfig.DEFAULT,
+                        (what, status) -> {}));
     }
 
     /** The first replica leads. */
