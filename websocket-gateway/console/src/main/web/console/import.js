@@ -8,7 +8,7 @@ import { ask, field } from './dialogs.js';
 import { h, put } from './dom.js';
 import { count, plural, time } from './format.js';
 import { mayOn } from './permissions.js';
-import { checkRecord, indexOf, RecordReader, usualColumns } from './reader.js';
+import { checkRecord, indexOf, RecordReader } from './reader.js';
 import { preview } from './values.js';
 
 /** @import { FileRecord } from './reader.js' */
@@ -21,9 +21,15 @@ const BYTES_AT_ONCE = 8 * 1024 * 1024;
 const MAX_FRAME_BYTES = 2 * 1024 * 1024 - 1024;
 
 const FORMATS = [['', 'as it looks'], ['csv', 'a table'], ['json', 'JSON'], ['lines', 'lines of text']];
+const SEPARATORS = [['', 'detected'], [',', 'comma'], [';', 'semicolon'], ['\t', 'tab'], ['|', 'bar']];
+const ENCODINGS = [
+  ['', 'detected'], ['utf-8', 'UTF-8'], ['utf-16le', 'UTF-16'], ['windows-1252', 'Western (Windows-1252)'], ['windows-1250', 'Central European (Windows-1250)'],
+  ['windows-1251', 'Cyrillic (Windows-1251)'], ['windows-1253', 'Greek (Windows-1253)'], ['windows-1254', 'Turkish (Windows-1254)'], ['macintosh', 'Western (Mac)'],
+  ['shift_jis', 'Japanese (Shift JIS)'], ['gb18030', 'Simplified Chinese (GB 18030)'], ['big5', 'Traditional Chinese (Big5)'], ['euc-kr', 'Korean (EUC-KR)'],
+];
 
 /** The parts of a record, and what each is without a column. */
-const PARTS = /** @type {const} */ ([['key', 'Key', 'no key'], ['value', 'Value', 'the whole row'], ['time', 'Time', 'the time of writing']]);
+const PARTS = /** @type {const} */ ([['key', 'Key column', 'no key'], ['value', 'Value column', 'the whole row'], ['time', 'Time column', 'the time of writing']]);
 
 /**
  * @param {string} topic
@@ -36,14 +42,24 @@ export function importFile(topic, known, wrote) {
   let checking = new AbortController();
   let isPartlyWritten = false;
   const input = h('input', { type: 'file', name: 'file', required: true, onchange: () => { isPartlyWritten = false; relayout(); } });
-  const format = h('select', { name: 'format', onchange: () => relayout() }, FORMATS.map(([value, title]) => h('option', { value }, title)));
+  /** @param {string} setting @param {string[][]} choices */
+  const choice = (setting, choices) => h('select', { name: setting, onchange: () => relayout() }, choices.map(([value, title]) => h('option', { value }, title)));
+  const format = choice('format', FORMATS);
+  const encoding = choice('encoding', ENCODINGS);
+  const separator = choice('separator', SEPARATORS);
   const header = h('input', { type: 'number', name: 'header', min: '0', placeholder: 'detected; 0 for none', onchange: () => relayout() });
   const columns = h('div', { class: 'triple' });
   const result = h('div', { class: 'checked', role: 'status' });
   const asked = ask({
     title: `Write a file to ${topic}`,
     text: 'CSV, JSON or lines of text. The whole file is checked before anything is written.',
-    fields: [field('File', input), h('div', { class: 'pair' }, field('Read as', format), field('Header line', header)), columns, result],
+    fields: [
+      field('File', input),
+      h('div', { class: 'pair' }, field('Format', format), field('Encoding', encoding)),
+      h('div', { class: 'pair' }, field('Header line', header), field('Separator', separator)),
+      columns,
+      result,
+    ],
     action: 'Write',
     wide: true,
     submit: async (/** @type {(text: string) => void} */ tell) => {
@@ -64,15 +80,14 @@ export function importFile(topic, known, wrote) {
 
   /** Other rows have other columns, so the choice of columns starts over. */
   function relayout() {
-    options = { format: format.value || undefined, headerLine: header.value === '' ? undefined : Number(header.value) };
+    options = { format: format.value || undefined, encoding: encoding.value || undefined, separator: separator.value || undefined, headerLine: header.value === '' ? undefined : Number(header.value) };
     put(columns);
     passed = check();
   }
 
-  /** @param {string[]} names */
-  function offer(names) {
+  /** @param {RecordReader} reader */
+  function offer({ names, usual }) {
     if (columns.childElementCount > 0 || names.length === 0) return;
-    const usual = usualColumns(names);
     put(columns, PARTS.map(([part, title, none]) => {
       const select = h('select', { name: part, onchange: () => { options[part] = select.value; passed = check(); } },
         h('option', { value: '' }, none), names.map((it, i) => it && h('option', { value: it, selected: usual[part] !== '' && i === indexOf(names, usual[part]) }, it)));
@@ -89,7 +104,7 @@ export function importFile(topic, known, wrote) {
     const reader = new RecordReader(input.files[0], { ...options });
     const shown = await survey(topic, known, reader, signal).catch((/** @type {Error} */ wrong) => wrong);
     if (signal.aborted) return false;
-    offer(reader.names);
+    offer(reader);
     const isValid = !(shown instanceof Error);
     put(result, isValid ? shown : h('p', { class: 'problem' }, `This file cannot be written: ${shown.message}.`), [...reader.notes].map((it) => h('p', { class: 'muted' }, it)));
     asked.send.disabled = !isValid;

@@ -19,6 +19,8 @@ const TIME = ['timestamp', 'time'];
 /** The other fields that the console and `consume --json` save. */
 const PLACE = ['topic', 'partition', 'offset', 'decoded'];
 
+const MAX_DROPPED_NAMES = 20;
+
 /** An upper bound for the bytes that a batch adds to its only record, and to each header. */
 const RECORD_OVERHEAD = 82;
 const HEADER_OVERHEAD = 10;
@@ -32,6 +34,8 @@ export class RecordReader {
   notes = new Set();
   /** The columns of the first row. @type {string[]} */
   names = [];
+  /** The columns that the first row has for each part, unless the user chooses others. @type {Required<Columns>} */
+  usual = { key: '', value: '', time: '' };
   #file;
   #options;
 
@@ -43,15 +47,21 @@ export class RecordReader {
 
   /** Fails with the line that it cannot read. @returns {AsyncGenerator<FileRecord>} */
   async *[Symbol.asyncIterator]() {
+    const irregular = this.#options.value === undefined ? await this.#firstIrregular() : undefined;
+    /** @type {Set<string>} */
+    const dropped = new Set();
     let isFirst = true;
     for await (const row of rowsOf(this.#file, this.#options, this.notes)) {
-      if (isFirst) this.names = row.names;
-      const usual = usualColumns(row.names);
+      const own = usualColumns(row.names);
+      const usual = irregular ? { key: own.key, value: '', time: '', headers: '' } : own;
+      if (isFirst) Object.assign(this, { names: row.names, usual });
       const { key = usual.key, value = usual.value, time = usual.time } = this.#options;
       const headers = value && value.toLowerCase() === usual.value ? usual.headers : '';
-      const dropped = isFirst && value && !usual.value ? row.names.filter((_, i) => ![key, value, time].some((it) => it && indexOf(row.names, it) === i)) : [];
-      if (dropped.length > 0) this.notes.add(`These columns are not written: ${dropped.join(', ')}.`);
-      if (this.#options.value === undefined && !value && indexOf(row.names, 'value') >= 0) this.notes.add('The whole row is the value, so that the columns beside "value" are not lost.');
+      if (value && !usual.value) collectDropped(row, [key, value, time], dropped);
+      if (irregular && indexOf(row.names, 'value') >= 0) {
+        const cause = indexOf(irregular.names, 'value') < 0 ? 'no "value"' : 'columns beside "value" that would be lost';
+        this.notes.add(`The whole row is the value, because line ${irregular.line} has ${cause}. To change that, set the value column.`);
+      }
       isFirst = false;
       yield {
         line: row.line,
@@ -62,11 +72,29 @@ export class RecordReader {
       };
     }
     if (isFirst) throw new Error('the file has no records');
+    if (dropped.size > 0) this.notes.add(`These columns are not written: ${[...dropped].join(', ')}.`);
+  }
+
+  /** Returns the first row that is more or less than a record. If there is one, the value of each record is its whole row. */
+  async #firstIrregular() {
+    for await (const row of rowsOf(this.#file, this.#options, this.notes)) {
+      if (!usualColumns(row.names).value) return row;
+      if (row.text === null) break; // all rows of a table have the same names
+    }
+    return undefined;
   }
 }
 
+/** @param {Row} row @param {string[]} chosen @param {Set<string>} dropped */
+function collectDropped(row, chosen, dropped) {
+  const written = chosen.filter(Boolean).map((it) => indexOf(row.names, it));
+  row.names.forEach((name, i) => {
+    if (!written.includes(i) && !dropped.has(name)) dropped.add(dropped.size < MAX_DROPPED_NAMES ? name : 'and more');
+  });
+}
+
 /** Returns the columns that names suggest. "value" counts only if that drops nothing of the user's; otherwise the whole row is the value. @param {string[]} written */
-export function usualColumns(written) {
+function usualColumns(written) {
   const names = written.map((it) => it.toLowerCase());
   const has = (/** @type {string} */ name) => (names.includes(name) ? name : '');
   const isSaved = has('partition') && has('offset');

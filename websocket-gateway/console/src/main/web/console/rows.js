@@ -3,6 +3,7 @@
 // Splits a file into rows: those of a table, JSON values, or plain lines. The package io.tailrace.client.cli.file does the same for `tailrace produce
 // --import`, and both must pass the cases in its cases.json.
 
+import { encodingOf, texts } from './encodings.js';
 import { tableRows } from './table.js';
 
 /**
@@ -14,6 +15,8 @@ import { tableRows } from './table.js';
  *
  * @typedef {object} Layout
  * @property {string} [format] csv, json or lines; detected if absent
+ * @property {string} [encoding] a name that TextDecoder knows; detected if absent
+ * @property {string} [separator] the one character between a table's cells; detected if absent
  * @property {number} [headerLine] the line with the names of a table's columns, or 0 for none; detected if absent
  */
 
@@ -31,15 +34,16 @@ const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^\s"{}[\],:]+/g;
  * @returns {AsyncGenerator<Row>}
  */
 export async function* rowsOf(file, layout, notes) {
+  const encoding = await encodingOf(file, layout.encoding, notes);
   let head = '';
-  for await (const part of texts(file)) {
+  for await (const part of texts(file, encoding)) {
     head = (head + part).slice(0, HEAD_CHARS);
     if (head.length === HEAD_CHARS) break;
   }
-  const format = layout.format ?? (layout.headerLine === undefined ? formatOf(file.name, head) : 'csv');
-  if (format === 'csv') yield* tableRows(texts(file), head, head.length === HEAD_CHARS, layout.headerLine, notes);
-  else if (format === 'json') yield* jsonRows(texts(file), !/\.(jsonl|ndjson)$/i.test(file.name) || isOneList(head));
-  else yield* lineRows(texts(file));
+  const format = layout.format ?? (layout.headerLine === undefined && layout.separator === undefined ? formatOf(file.name, head, notes) : 'csv');
+  if (format === 'csv') yield* tableRows(texts(file, encoding), head, head.length === HEAD_CHARS, layout, notes);
+  else if (format === 'json') yield* jsonRows(texts(file, encoding), !/\.(jsonl|ndjson)$/i.test(file.name) || isOneList(head));
+  else yield* lineRows(texts(file, encoding));
 }
 
 /** Returns true for a single list of objects, which some programs save as JSON lines. @param {string} head */
@@ -47,8 +51,8 @@ function isOneList(head) {
   return /^[ \t\r\n]*\[[ \t\r\n]*\{/.test(head) && !/\][ \t]*[\r\n][ \t\r\n]*[[{]/.test(head);
 }
 
-/** @param {string} name @param {string} head */
-function formatOf(name, head) {
+/** @param {string} name @param {string} head @param {Set<string>} notes */
+function formatOf(name, head, notes) {
   if (/\.(csv|tsv)$/i.test(name)) return 'csv';
   if (/\.(jsonl?|ndjson)$/i.test(name)) return 'json';
   if (/\.log$/i.test(name)) return 'lines';
@@ -56,29 +60,8 @@ function formatOf(name, head) {
   // Prose has commas too, so only tabs or a header with "key" or "value" make a table.
   const lines = head.split(/[\r\n]+/, 10);
   const isTable = /^"?sep=/i.test(head) || lines.filter((it) => /^[^\t]+\t/.test(it)).length > 1 || lines.some((it) => /[,;|\t]/.test(it) && /(^|[,;|\t]) *"?(key|value)"? *($|[,;|\t])/i.test(it));
+  notes.add(`The file is read as ${isTable ? 'a table' : 'lines of text'}. To change that, set the format.`);
   return isTable ? 'csv' : 'lines';
-}
-
-/** Decodes UTF-8, or UTF-16 as spreadsheets save it. @param {File} file @returns {AsyncGenerator<string>} */
-async function* texts(file) {
-  const [a, b, c, d] = new Uint8Array(await file.slice(0, 4).arrayBuffer());
-  if ((a === 0x50 && b === 0x4b && c === 3 && d === 4) || (a === 0xd0 && b === 0xcf && c === 0x11) || (a === 0x1f && b === 0x8b)) throw new Error('the file is a workbook or an archive; save it as CSV, or unpack it');
-  const isLittle = (a === 0xff && b === 0xfe) || (a > 0 && b === 0 && c > 0 && d === 0);
-  const isBig = (a === 0xfe && b === 0xff) || (a === 0 && b > 0 && c === 0 && d > 0);
-  const decoder = new TextDecoder(isLittle ? 'utf-16le' : isBig ? 'utf-16be' : 'utf-8', { fatal: true });
-  const reader = file.stream().getReader();
-  for (let done = false; !done;) {
-    const next = await reader.read();
-    done = next.done;
-    let text;
-    try {
-      text = decoder.decode(next.value, { stream: !done });
-    } catch {
-      text = '\0';
-    }
-    if (text.includes('\0')) throw new Error('the file is not text in UTF-8 or UTF-16; save it as UTF-8');
-    yield text;
-  }
 }
 
 /** @param {AsyncIterable<string>} parts @returns {AsyncGenerator<Row>} */
@@ -142,13 +125,22 @@ function jsonRow(written, line) {
   try {
     JSON.parse(written);
   } catch (wrong) {
-    // The position would count from the start of the value, not of the file.
-    throw new Error(`line ${line} begins a value that is not JSON: ${/** @type {Error} */ (wrong).message.replace(/( in JSON)? at position.*/, '')}`);
+    throw new Error(`line ${line} begins a value that is not JSON: ${explain(written, /** @type {Error} */ (wrong))}`);
   }
   // Without its layout, a value is the same however the file was indented.
   const text = (written.match(TOKENS) ?? []).join('');
   const fields = text.startsWith('{') ? entries(text) : [];
   return { line, names: fields.map(([name]) => name), cells: fields.map(([, json]) => json), text };
+}
+
+/** Names what other programs write although JSON lacks it. @param {string} written @param {Error} wrong */
+function explain(written, wrong) {
+  const [first] = /NaN|Infinity|[/#']/.exec(written.replace(/"[^"\\]*(?:\\.[^"\\]*)*"?/g, '')) ?? [];
+  if (first === "'") return 'JSON has no single quotes; use double quotes';
+  if (first === '/' || first === '#') return 'JSON has no comments; remove them';
+  if (first) return 'JSON has no NaN or Infinity; write null, or put the word in double quotes';
+  // The position would count from the start of the value, not of the file.
+  return wrong.message.replace(/( in JSON)? at position.*/, '');
 }
 
 /** Splits a valid JSON array into the texts of its items, or an object into names and values in turn. JSON.parse would round large numbers. @param {string} json */

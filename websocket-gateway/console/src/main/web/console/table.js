@@ -8,6 +8,7 @@ import { CsvParser } from './csv.js';
 
 const SEPARATORS = [',', ';', '\t', '|'];
 const SAMPLE_ROWS = 100;
+const SHOWN_CHARS = 60;
 const NUMBER = /^[-+]?\d[\d.,:/TZ +-]*$/;
 
 /** The first columns of a file that the console has saved. Further ones repeat fields of the value. */
@@ -17,38 +18,55 @@ const SAVED = ['partition', 'offset', 'timestamp', 'key', 'value', 'headers'];
  * @param {AsyncIterable<string>} parts the whole text
  * @param {string} head its beginning
  * @param {boolean} isCut whether more may follow the head
- * @param {number | undefined} headerLine
+ * @param {import('./rows.js').Layout} layout
  * @param {Set<string>} notes
  * @returns {AsyncGenerator<import('./rows.js').Row>}
  */
-export async function* tableRows(parts, head, isCut, headerLine, notes) {
+export async function* tableRows(parts, head, isCut, layout, notes) {
+  const { headerLine } = layout;
   const declared = /^"?sep=([^\r\n])/i.exec(head)?.[1];
   const firstLine = Math.max(declared ? 2 : 1, headerLine ?? 0);
-  const { separator, all, rows } = (declared ? [declared] : SEPARATORS)
-    .map((it) => {
-      const all = sample(head, isCut, it).filter((row) => row.line >= firstLine);
-      const from = all.findIndex((row, i) => extent(row) > 0 && (headerLine !== undefined || !isTitle(row, all.slice(i + 1))));
-      return { separator: it, all, rows: from < 0 ? [] : all.slice(from).filter((row) => extent(row) > 0) };
-    })
-    .reduce((best, it) => (score(it.rows, headerLine) > score(best.rows, headerLine) ? it : best));
+  const chosen = layout.separator ?? declared;
+  const trials = (chosen ? [chosen] : SEPARATORS).map((it) => {
+    const all = sample(head, isCut, it).filter((row) => row.line >= firstLine);
+    const from = all.findIndex((row, i) => extent(row) > 0 && (headerLine !== undefined || !isTitle(row, all.slice(i + 1))));
+    return { separator: it, all, rows: from < 0 ? [] : all.slice(from).filter((row) => extent(row) > 0) };
+  });
+  const { separator, all, rows } = trials.reduce((best, it) => (score(it.rows, headerLine) > score(best.rows, headerLine) ? it : best));
+  const other = trials.find((it) => it.separator !== separator && widthOf(it.rows) > 1 && fitting(it.rows) >= fitting(rows));
+  if (other) notes.add(`The separator is ${JSON.stringify(separator)}, but ${JSON.stringify(other.separator)} fits too. To change that, set the separator.`);
   if (headerLine === undefined && rows.length > 0) checkHeaderIsClear(all, rows);
   const parser = new CsvParser(separator);
   /** @type {ReturnType<typeof columnsOf> | undefined} */
-  let toRow;
+  let columns;
+  let hasTitle = false;
   /** @param {Iterable<Cells>} found */
   function* convert(found) {
     for (const row of found) {
-      if (extent(row) === 0 || row.line < firstLine) continue;
-      if (row.line < rows[0]?.line) notes.add(`Line ${row.line} is skipped as a title.`);
-      else if (toRow) yield toRow(row);
+      if (row.line < firstLine) continue;
+      if (extent(row) === 0) {
+        const isBlankLine = row.cells.length === 1 && row.cells[0] === null;
+        if ((columns || headerLine === 0) && !isBlankLine) notes.add('Rows whose cells are all empty are skipped.');
+      } else if (row.line < rows[0]?.line) {
+        notes.add(`Line ${row.line} is skipped as a title.`);
+        hasTitle = true;
+      } else if (columns) yield columns.toRow(row);
       else {
-        toRow = columnsOf(row, rows, headerLine);
-        if (headerLine === 0) yield toRow(row);
+        columns = columnsOf(row, rows, headerLine);
+        if (headerLine === 0) yield columns.toRow(row);
+        // Any row of text could be a record, unless it has the names "key" and "value".
+        if (headerLine === undefined && (hasTitle || usualNames(row) < 2)) notes.add(headerNote(row.line, columns.names));
       }
     }
   }
   for await (const part of parts) yield* convert(parser.read(part));
   yield* convert([parser.end()]);
+}
+
+/** @param {number} line @param {string[]} names */
+function headerNote(line, names) {
+  const all = names.join(', ');
+  return `Line ${line} is read as the header (${all.length > SHOWN_CHARS ? `${all.slice(0, SHOWN_CHARS)}...` : all}). If the file has none, set the header line to 0.`;
 }
 
 /** Returns the first rows, up to any that this separator cannot read. @param {string} head @param {boolean} isCut @param {string} separator */
@@ -117,14 +135,23 @@ function ambiguous(first, second) {
  * @param {number | undefined} headerLine
  */
 function score(rows, headerLine) {
-  const width = rows[0]?.cells.length ?? 0;
-  const fitting = rows.filter((it) => it.cells.length >= width && extent(it) <= width).length;
-  if (width < 2) return headerLine ? fitting : 0;
-  return fitting * 1000 + Math.min(extent(rows[0]), 999);
+  if (widthOf(rows) < 2) return headerLine ? fitting(rows) : 0;
+  return fitting(rows) * 1000 + Math.min(extent(rows[0]), 999);
+}
+
+/** @param {Cells[]} rows */
+function widthOf(rows) {
+  return rows[0]?.cells.length ?? 0;
+}
+
+/** @param {Cells[]} rows */
+function fitting(rows) {
+  const width = widthOf(rows);
+  return rows.filter((it) => it.cells.length >= width && extent(it) <= width).length;
 }
 
 /**
- * Checks the header, and returns a function that checks a row and names its cells.
+ * Checks the header, and returns its names, and a function that checks a row and names its cells.
  *
  * @param {Cells} header
  * @param {Cells[]} rows the first rows of the table
@@ -147,7 +174,7 @@ function columnsOf(header, rows, headerLine) {
   const known = new Set(used);
   const width = (used.at(-1) ?? -1) + 1;
   /** @param {Cells} row */
-  return ({ line, cells }) => {
+  const toRow = ({ line, cells }) => {
     if (extent({ line, cells }) > given.length || cells.length < Math.min(2, width)) {
       throw new Error(`line ${line} has ${cells.length} ${cells.length === 1 ? 'cell' : 'cells'}, but line ${header.line} has ${given.length}; check its separators and quotes, or set the header line`);
     }
@@ -156,4 +183,5 @@ function columnsOf(header, rows, headerLine) {
     if (headerLine !== 0 && width > 1 && used.every((i) => cells[i] === header.cells[i])) throw new Error(`line ${line} repeats the header; remove it`);
     return { line, names, cells: used.filter((i) => i < cells.length).map((i) => cells[i]), text: null };
   };
+  return { names, toRow };
 }

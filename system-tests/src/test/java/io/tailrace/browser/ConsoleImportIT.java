@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.browser;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -50,7 +51,7 @@ final class ConsoleImportIT {
         browser.named("button", "More").click();
         browser.named("button", "Write a file").click();
         browser.find("dialog input[type=file]")
-                .sendKeys(Files.writeString(dir.resolve(topic + ".csv"), text).toString());
+                .sendKeys(Files.writeString(dir.resolve(topic + ".csv"), text, ISO_8859_1).toString());
     }
 
     private static List<String> run(String input, String... words) {
@@ -91,6 +92,24 @@ final class ConsoleImportIT {
         assertThat(stored("people"))
                 .isEqualTo(stored("twin"))
                 .startsWith("7 {\"Id\":\"7\",\"Name\":\"<b>Ann</b>\",\"Since\":\"2001-09-09 01:46:40\"} 1000000000000");
+    }
+
+    @Test
+    void namesItsAssumptionsAndFollowsTheUsersChoices() throws IOException {
+        node.topic("towns", 1);
+        choose("towns", "M\u00fcller, Mira;5 \u0080\nLund, Tom;6 \u0080\n");
+        browser.until("the check", () -> browser.shows("1 record will be written."));
+        assertThat(List.of("read as Windows-1252", "fits too", "Line 1 is read as the header"))
+                .allMatch(browser::shows);
+        browser.picture("import-assumptions");
+        browser.find("input[name=header]").sendKeys("0\t");
+        browser.find("select[name=separator] option[value=';']").click();
+        browser.find("select[name=encoding] option[value=windows-1252]").click();
+        browser.until("the choices", () -> browser.shows("2 records will be") && !browser.shows("To change that"));
+        browser.find("dialog button[type=submit]").click();
+        browser.until("the end", () -> browser.shows("Wrote 2 records"));
+        assertThat(stored("towns").getFirst())
+                .contains("{\"column 1\":\"M\u00fcller, Mira\",\"column 2\":\"5 \u20ac\"}");
     }
 
     @Test

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -47,7 +48,18 @@ final class Import {
             Option.of("--value-column", "NAME", "the same for values; '' for the whole row"),
             Option.of("--time-column", "NAME", "the same for timestamps; '' for the time of writing"),
             Option.of("--header-line", "N", "import a table with its header in this line; 0 for none"),
+            Option.flag("--no-header", "import a table whose first line is a record, as with --header-line 0"),
+            Option.of("--separator", "CHAR", "import a table with this between its cells; \\t is a tab"),
+            Option.of("--encoding", "NAME", "import text in this encoding, such as windows-1252 (default: detected)"),
             Option.of("--input-format", "FORMAT", "import as csv, json or lines (default: by name and content)"));
+
+    /** The reader's messages are those of the console, where each option is a field. */
+    private static final Map<String, String> OPTIONS_BY_FIELD = Map.of(
+            "header line", "--header-line",
+            "separator", "--separator",
+            "encoding", "--encoding",
+            "format", "--input-format",
+            "value column", "--value-column");
 
     private static final int PREVIEW_RECORDS = 5;
 
@@ -70,7 +82,10 @@ final class Import {
         if (call.has("--key-separator")) {
             throw new MisuseException("an import takes keys from a column; use --key-column instead of -K");
         }
-        OptionalInt headerLine = call.number("--header-line");
+        if (call.has("--no-header") && call.has("--header-line")) {
+            throw new MisuseException("use either --no-header or --header-line");
+        }
+        OptionalInt headerLine = call.has("--no-header") ? OptionalInt.of(0) : call.number("--header-line");
         if (headerLine.orElse(0) < 0) {
             throw new MisuseException("--header-line counts from 1, or is 0 for none");
         }
@@ -80,10 +95,37 @@ final class Import {
         this.key = call.value("--key").map(text -> text.getBytes(UTF_8)).orElse(null);
         this.options = new RecordReader.Options(
                 format,
+                call.value("--encoding").map(Import::encoding).orElse(null),
                 headerLine.isPresent() ? headerLine.getAsInt() : null,
+                call.value("--separator").map(Import::separator).orElse(null),
                 call.value("--key-column").orElse(null),
                 call.value("--value-column").orElse(null),
                 call.value("--time-column").orElse(null));
+    }
+
+    private static Charset encoding(String name) {
+        try {
+            return Charset.forName(name);
+        } catch (IllegalArgumentException unknown) {
+            throw new MisuseException(
+                    "--encoding is a name such as utf-8, utf-16le, windows-1252 or shift_jis, not '" + name + "'");
+        }
+    }
+
+    private static String separator(String typed) {
+        String separator = typed.equals("\\t") ? "\t" : typed;
+        if (separator.length() != 1 || "\"\r\n".contains(separator)) {
+            throw new MisuseException("--separator is one character such as ';', or \\t for a tab, not '" + typed + "'");
+        }
+        return separator;
+    }
+
+    private static String withOptions(String message) {
+        String text = message;
+        for (Map.Entry<String, String> option : OPTIONS_BY_FIELD.entrySet()) {
+            text = text.replace("set the " + option.getKey(), "set " + option.getValue());
+        }
+        return text;
     }
 
     static boolean isRequested(TypedCommand call) {
@@ -145,10 +187,9 @@ final class Import {
                 }
             });
         } catch (CommandException rejected) {
-            notes.forEach(call.err()::println);
-            // The reader's messages are those of the console, where the option is a field.
-            String message = String.valueOf(rejected.getMessage()).replace("set the header line", "set --header-line");
-            throw new CommandException(message + " (nothing is written)", rejected);
+            printNotes();
+            throw new CommandException(
+                    withOptions(String.valueOf(rejected.getMessage())) + " (nothing is written)", rejected);
         }
     }
 
@@ -161,8 +202,12 @@ final class Import {
                 .orElseGet(() -> Json.text(bytes));
     }
 
+    private void printNotes() {
+        notes.forEach(note -> call.err().println(withOptions(note)));
+    }
+
     private void report() {
-        notes.forEach(call.err()::println);
+        printNotes();
         if (keyless > 0) {
             call.err().println(keyless + " of " + count + " records have no key; --key-column chooses one.");
         }
@@ -180,7 +225,7 @@ final class Import {
 
     private void read(FileChannel file, Consumer<FileRecord> action) throws IOException {
         String name = call.words().size() < 2 ? "" : call.word(1);
-        RecordReader reader = new RecordReader(Channels.newInputStream(file.position(0)), name, options, notes);
+        RecordReader reader = new RecordReader(() -> Channels.newInputStream(file.position(0)), name, options, notes);
         for (FileRecord it = reader.next(); it != null; it = reader.next()) {
             List<Header> all = new ArrayList<>(headers);
             all.addAll(it.headers());

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import io.tailrace.client.cli.text.DidYouMean;
+import io.tailrace.client.cli.text.JsonErrors;
 import io.tailrace.client.cli.text.Utf8Input;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -78,10 +79,7 @@ final class JsonRecords {
         } catch (JsonProcessingException invalid) {
             int at =
                     invalid.getLocation() == null ? line : invalid.getLocation().getLineNr();
-            String reason = invalid.getOriginalMessage();
-            throw new IllegalArgumentException(
-                    notAnObject(at, reason.startsWith("Invalid UTF-8") ? reason + "; save the text as UTF-8" : reason),
-                    invalid);
+            throw new IllegalArgumentException(notAnObject(at, JsonErrors.explain(invalid)), invalid);
         }
     }
 

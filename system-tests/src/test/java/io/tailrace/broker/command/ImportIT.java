@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.command;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -58,6 +59,36 @@ final class ImportIT {
                 .asString()
                 .startsWith("wrote 1 record to people");
         assertThat(stored("people", "%k %s %T")).containsExactly("7 Ann 1000000000000");
+    }
+
+    @Test
+    void eachAssumptionNamesTheOptionThatChangesIt() throws Exception {
+        node.topic("towns", 1);
+        String file = Files.writeString(dir.resolve("towns.csv"), "M\u00fcller, Mira;Oslo\nLund, Tom;Bern\n", ISO_8859_1)
+                .toString();
+
+        assertThat(run("", "produce", "towns", file, "--dry-run").complaints())
+                .contains("read as Windows-1252. To change that, set --encoding.")
+                .contains("fits too. To change that, set --separator.")
+                .contains("Line 1 is read as the header", "set --header-line to 0.");
+
+        TypedLine chosen = run("", "produce", "towns", file, "--no-header", "--separator", ";", "--encoding", "cp1252");
+        assertThat(chosen.complaints()).doesNotContain("To change that", "header");
+        assertThat(stored("towns", "%s"))
+                .containsExactly(
+                        "{\"column 1\":\"M\u00fcller, Mira\",\"column 2\":\"Oslo\"}",
+                        "{\"column 1\":\"Lund, Tom\",\"column 2\":\"Bern\"}");
+        assertThat(run("", "produce", "towns", file, "--encoding", "excel").complaints())
+                .contains("--encoding is a name such as");
+    }
+
+    @Test
+    void invalidJsonGetsAdviceWithAndWithoutAnImport() {
+        for (String mode : List.of("--import", "--json")) {
+            assertThat(run("{\"value\":NaN}", "produce", "numbers", mode).complaints())
+                    .contains("line 1 ", "write null")
+                    .doesNotContain("Feature");
+        }
     }
 
     @Test

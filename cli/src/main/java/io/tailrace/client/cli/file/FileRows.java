@@ -1,25 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.cli.file;
 
-import static java.nio.charset.StandardCharsets.UTF_16BE;
-import static java.nio.charset.StandardCharsets.UTF_16LE;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.tailrace.client.cli.wire.CommandException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.InputStreamReader;
-import java.io.PushbackInputStream;
+import java.io.PushbackReader;
 import java.io.Reader;
 import java.nio.charset.CharacterCodingException;
-import java.util.HexFormat;
+import java.nio.charset.Charset;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Detects the encoding and the format of a file, and supplies its characters to the parser of that format. */
+/** Detects the format of a file, and supplies its characters to the parser of that format. */
 final class FileRows {
 
     /** The format, separator and header are detected from this many characters. */
@@ -32,27 +27,29 @@ final class FileRows {
     private static final Pattern SEPARATOR = Pattern.compile("[,;|\t]");
 
     private final Reader reader;
+    private final Charset encoding;
     private final char[] buffer = new char[HEAD_CHARS];
     private int at;
     private int end;
     private long line = 1;
     private int before;
 
-    private FileRows(Reader reader) {
+    private FileRows(Reader reader, Charset encoding) {
         this.reader = reader;
+        this.encoding = encoding;
     }
 
     /** @param notes receives what was assumed about the file */
-    static Row.Source of(InputStream in, String fileName, RecordReader.Options options, Set<String> notes)
+    static Row.Source of(RecordReader.Input file, String fileName, RecordReader.Options options, Set<String> notes)
             throws IOException {
-        FileRows text = new FileRows(decode(in));
+        FileRows text = decode(file, Encodings.of(file, options.encoding(), notes));
         text.fill();
         String head = new String(text.buffer, 0, text.end);
         String name = fileName.toLowerCase(Locale.ROOT);
-        String format =
-                options.format() != null ? options.format() : options.headerLine() != null ? "csv" : format(name, head);
+        boolean isTable = options.headerLine() != null || options.separator() != null;
+        String format = options.format() != null ? options.format() : isTable ? "csv" : format(name, head, notes);
         return switch (format) {
-            case "csv" -> new TableRows(text::read, head, text.end == HEAD_CHARS, options.headerLine(), notes);
+            case "csv" -> new TableRows(text::read, head, text.end == HEAD_CHARS, options, notes);
             case "json" -> new JsonRows(text::read, !name.matches("(?s).*\\.(jsonl|ndjson)") || isOneList(head));
             default -> text::nextLine;
         };
@@ -63,13 +60,20 @@ final class FileRows {
         return LIST.matcher(head).lookingAt() && !AFTER_LIST.matcher(head).find();
     }
 
-    private static String format(String name, String head) {
+    private static String format(String name, String head, Set<String> notes) {
         return switch (name.substring(Math.max(0, name.lastIndexOf('.')))) {
             case ".csv", ".tsv" -> "csv";
             case ".json", ".jsonl", ".ndjson" -> "json";
             case ".log" -> "lines";
-            default -> JSON.matcher(head).lookingAt() ? "json" : isTable(head) ? "csv" : "lines";
+            default -> JSON.matcher(head).lookingAt() ? "json" : tableOrLines(head, notes);
         };
+    }
+
+    private static String tableOrLines(String head, Set<String> notes) {
+        boolean isTable = isTable(head);
+        notes.add("The file is read as " + (isTable ? "a table" : "lines of text")
+                + ". To change that, set the format.");
+        return isTable ? "csv" : "lines";
     }
 
     /** Prose has commas too, so only tabs or a header with "key" or "value" make a table. */
@@ -83,19 +87,19 @@ final class FileRows {
                                 && HEADER.matcher(it).find());
     }
 
-    private static Reader decode(InputStream raw) throws IOException {
-        PushbackInputStream in = new PushbackInputStream(raw, 4);
-        byte[] first = in.readNBytes(4);
-        String hex = HexFormat.of().formatHex(first);
-        if (hex.matches("504b0304|d0cf11..|1f8b.*")) {
-            throw new CommandException("the file is a workbook or an archive; save it as CSV, or unpack it");
+    /** Opens the file behind its byte order mark. */
+    private static FileRows decode(RecordReader.Input file, Charset encoding) throws IOException {
+        PushbackReader in = new PushbackReader(new InputStreamReader(file.open(), encoding.newDecoder()));
+        FileRows text = new FileRows(in, encoding);
+        try {
+            int first = in.read();
+            if (first >= 0 && first != '\ufeff') {
+                in.unread(first);
+            }
+        } catch (CharacterCodingException invalid) {
+            throw text.notText(invalid);
         }
-        int mark = hex.startsWith("efbbbf") ? 3 : hex.matches("(fffe|feff).*") ? 2 : 0;
-        in.unread(first, mark, first.length - mark);
-        // Without a byte order mark, UTF-16 has a zero in every second byte of ASCII text.
-        boolean isLittle = hex.matches("fffe.*|((?!00)..00){2}");
-        boolean isBig = hex.matches("feff.*|(00(?!00)..){2}");
-        return new InputStreamReader(in, (isLittle ? UTF_16LE : isBig ? UTF_16BE : UTF_8).newDecoder());
+        return text;
     }
 
     private void fill() throws IOException {
@@ -115,8 +119,11 @@ final class FileRows {
         }
     }
 
-    private static CommandException notText(@Nullable Throwable cause) {
-        return new CommandException("the file is not text in UTF-8 or UTF-16; save it as UTF-8", cause);
+    private CommandException notText(@Nullable Throwable cause) {
+        return new CommandException(
+                "the file is not text in " + encoding.name().toLowerCase(Locale.ROOT)
+                        + "; save it as UTF-8, or set the encoding to one such as windows-1252",
+                cause);
     }
 
     interface Chars {

@@ -4,6 +4,7 @@ package io.tailrace.client.cli.file;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import io.tailrace.client.cli.text.JsonErrors;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -28,7 +29,7 @@ final class JsonText {
             parser.skipChildren();
             return parser.nextToken() == null ? null : "more text follows it";
         } catch (JsonProcessingException invalid) {
-            return invalid.getOriginalMessage().replaceFirst("(?s) \\((start marker|for \\w+ starting) at .*", "");
+            return JsonErrors.explain(invalid);
         }
     }
 

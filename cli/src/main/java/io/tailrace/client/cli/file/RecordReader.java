@@ -7,14 +7,15 @@ import static java.util.Objects.requireNonNullElse;
 import io.tailrace.client.cli.wire.CommandException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.StringJoiner;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
@@ -32,18 +33,29 @@ public final class RecordReader {
     /** The other fields that the console and {@code consume --json} save. */
     private static final List<String> PLACE = List.of("topic", "partition", "offset", "decoded");
 
+    private static final int MAX_DROPPED_NAMES = 20;
+
     /**
      * The user's choices. What is null is detected, and an empty name of a column stands for none.
      *
      * @param format one of {@link #FORMATS}
      * @param headerLine the line with the names of a table's columns, or 0 for none
+     * @param separator the one character between a table's cells
      */
     public record Options(
             @Nullable String format,
+            @Nullable Charset encoding,
             @Nullable Integer headerLine,
+            @Nullable String separator,
             @Nullable String key,
             @Nullable String value,
             @Nullable String time) {}
+
+    /** A file that can be read several times. */
+    public interface Input {
+        /** Returns a stream from the file's beginning. The reader uses only the latest stream, and closes none. */
+        InputStream open() throws IOException;
+    }
 
     /** The names of the columns for each part of a record; empty for none. */
     private record Columns(String key, String value, String time, String headers) {
@@ -76,16 +88,34 @@ public final class RecordReader {
     private final Row.Source rows;
     private final Options options;
     private final Set<String> notes;
+
+    /** The first row that is more or less than a record. If there is one, the value of each record is its whole row. */
+    private final @Nullable Row irregular;
+
+    private final Set<String> dropped = new LinkedHashSet<>();
     private boolean isFirst = true;
 
     /**
      * @param fileName its ending tells the format
      * @param notes receives what was assumed about the file, or left out
      */
-    public RecordReader(InputStream in, String fileName, Options options, Set<String> notes) throws IOException {
-        this.rows = FileRows.of(in, fileName, options, notes);
+    public RecordReader(Input file, String fileName, Options options, Set<String> notes) throws IOException {
+        this.irregular = options.value() == null ? firstIrregular(FileRows.of(file, fileName, options, notes)) : null;
+        this.rows = FileRows.of(file, fileName, options, notes);
         this.options = options;
         this.notes = notes;
+    }
+
+    private static @Nullable Row firstIrregular(Row.Source rows) throws IOException {
+        for (Row row = rows.next(); row != null; row = rows.next()) {
+            if (Columns.usual(row.names()).value().isEmpty()) {
+                return row;
+            }
+            if (row.text() == null) {
+                break; // All rows of a table have the same names.
+            }
+        }
+        return null;
     }
 
     /**
@@ -99,17 +129,23 @@ public final class RecordReader {
             if (isFirst) {
                 throw new CommandException("the file has no records");
             }
+            if (!dropped.isEmpty()) {
+                notes.add("These columns are not written: " + String.join(", ", dropped) + ".");
+            }
             return null;
         }
-        Columns usual = Columns.usual(row.names());
+        Columns own = Columns.usual(row.names());
+        Columns usual = irregular == null ? own : new Columns(own.key(), "", "", "");
         String key = requireNonNullElse(options.key(), usual.key());
         String value = requireNonNullElse(options.value(), usual.value());
         String time = requireNonNullElse(options.time(), usual.time());
-        if (isFirst && !value.isEmpty() && usual.value().isEmpty()) {
-            noteDropped(row, key, value, time);
+        if (!value.isEmpty() && usual.value().isEmpty()) {
+            collectDropped(row, key, value, time);
         }
-        if (options.value() == null && value.isEmpty() && row.indexOf("value") >= 0) {
-            notes.add("The whole row is the value, so that the columns beside \"value\" are not lost.");
+        if (irregular != null && row.indexOf("value") >= 0) {
+            notes.add("The whole row is the value, because line " + irregular.line() + " has "
+                    + (irregular.indexOf("value") < 0 ? "no \"value\"" : "columns beside \"value\" that would be lost")
+                    + ". To change that, set the value column.");
         }
         isFirst = false;
         int headers = usual.headers().isEmpty() || !value.equalsIgnoreCase("value") ? -1 : row.indexOf("headers");
@@ -125,13 +161,14 @@ public final class RecordReader {
                 time.isEmpty() ? null : time(row, time));
     }
 
-    private void noteDropped(Row row, String... chosen) {
-        List<String> dropped = IntStream.range(0, row.names().size())
-                .filter(i -> Stream.of(chosen).noneMatch(it -> !it.isEmpty() && row.indexOf(it) == i))
-                .mapToObj(row.names()::get)
-                .toList();
-        if (!dropped.isEmpty()) {
-            notes.add("These columns are not written: " + String.join(", ", dropped) + ".");
+    private void collectDropped(Row row, String... chosen) {
+        List<Integer> written =
+                Stream.of(chosen).filter(it -> !it.isEmpty()).map(row::indexOf).toList();
+        for (int i = 0; i < row.names().size(); i++) {
+            String name = row.names().get(i);
+            if (!written.contains(i) && !dropped.contains(name)) {
+                dropped.add(dropped.size() < MAX_DROPPED_NAMES ? name : "and more");
+            }
         }
     }
 

@@ -27,9 +27,13 @@ final class TableRows implements Row.Source {
     private static final Pattern NUMBER = Pattern.compile("[-+]?\\d[\\d.,:/TZ +-]*");
     private static final String SEPARATORS = ",;\t|";
     private static final int SAMPLE_ROWS = 100;
+    private static final int SHOWN_CHARS = 60;
 
     /** The first columns of a file that the console has saved. Further ones repeat fields of the value. */
     private static final List<String> SAVED = List.of("partition", "offset", "timestamp", "key", "value", "headers");
+
+    /** The first rows as one separator splits them, and those of them that belong to the table. */
+    private record Trial(char separator, List<Cells> all, List<Cells> table) {}
 
     private final CsvParser parser;
     private final @Nullable Integer headerLine;
@@ -44,33 +48,39 @@ final class TableRows implements Row.Source {
     private final BitSet used = new BitSet();
     private @Nullable Cells header;
     private boolean isSaved;
+    private boolean hasTitle;
 
     /**
      * @param head the beginning of the text
      * @param isCut whether more may follow the head
      */
-    TableRows(FileRows.Chars in, String head, boolean isCut, @Nullable Integer headerLine, Set<String> notes)
+    TableRows(FileRows.Chars in, String head, boolean isCut, RecordReader.Options options, Set<String> notes)
             throws IOException {
         Matcher declared = DECLARED.matcher(head);
         boolean isDeclared = declared.lookingAt();
-        this.headerLine = headerLine;
+        this.headerLine = options.headerLine();
         this.hasHeader = headerLine == null || headerLine != 0;
         this.firstLine = Math.max(isDeclared ? 2 : 1, headerLine == null ? 0 : headerLine);
         this.notes = notes;
-        String separators = isDeclared ? declared.group(1) : SEPARATORS;
-        char best = separators.charAt(0);
-        List<Cells> bestRows = sample(head, isCut, best);
-        for (int i = 1; i < separators.length(); i++) {
-            List<Cells> rows = sample(head, isCut, separators.charAt(i));
-            if (score(table(rows)) > score(table(bestRows))) {
-                best = separators.charAt(i);
-                bestRows = rows;
-            }
+        String separators =
+                options.separator() != null ? options.separator() : isDeclared ? declared.group(1) : SEPARATORS;
+        List<Trial> trials = new ArrayList<>();
+        for (char separator : separators.toCharArray()) {
+            List<Cells> rows = sample(head, isCut, separator);
+            trials.add(new Trial(separator, rows, table(rows)));
         }
-        this.sample = table(bestRows);
-        this.parser = new CsvParser(in, best);
+        Trial best = trials.stream()
+                .reduce((first, next) -> score(next.table()) > score(first.table()) ? next : first)
+                .orElseThrow();
+        trials.stream()
+                .filter(it -> it.separator() != best.separator() && fitsAsWell(it.table(), best.table()))
+                .limit(1)
+                .forEach(other -> notes.add("The separator is " + JsonText.quote("" + best.separator()) + ", but "
+                        + JsonText.quote("" + other.separator()) + " fits too. To change that, set the separator."));
+        this.sample = best.table();
+        this.parser = new CsvParser(in, best.separator());
         if (headerLine == null && !sample.isEmpty()) {
-            checkHeaderIsClear(bestRows, sample);
+            checkHeaderIsClear(best.all(), sample);
         }
     }
 
@@ -178,24 +188,40 @@ final class TableRows implements Row.Source {
      * header of one cell, it splits the fewest rows.
      */
     private long score(List<Cells> rows) {
-        int width = rows.isEmpty() ? 0 : rows.getFirst().cells().size();
-        long fitting = rows.stream()
+        if (width(rows) < 2) {
+            return headerLine != null && hasHeader ? fitting(rows) : 0;
+        }
+        return fitting(rows) * 1000 + Math.min(rows.getFirst().extent(), 999);
+    }
+
+    private static boolean fitsAsWell(List<Cells> rows, List<Cells> best) {
+        return width(rows) > 1 && fitting(rows) >= fitting(best);
+    }
+
+    private static int width(List<Cells> rows) {
+        return rows.isEmpty() ? 0 : rows.getFirst().cells().size();
+    }
+
+    private static long fitting(List<Cells> rows) {
+        int width = width(rows);
+        return rows.stream()
                 .filter(it -> it.cells().size() >= width && it.extent() <= width)
                 .count();
-        if (width < 2) {
-            return headerLine != null && hasHeader ? fitting : 0;
-        }
-        return fitting * 1000 + Math.min(rows.getFirst().extent(), 999);
     }
 
     @Override
     public @Nullable Row next() throws IOException {
         for (Cells row = parser.next(); row != null; row = parser.next()) {
             if (row.extent() == 0 || row.line() < firstLine) {
+                boolean isBlankLine = row.cells().size() == 1 && row.cells().getFirst() == null;
+                if ((header != null || !hasHeader) && row.line() >= firstLine && !isBlankLine) {
+                    notes.add("Rows whose cells are all empty are skipped.");
+                }
                 continue;
             }
             if (!sample.isEmpty() && row.line() < sample.getFirst().line()) {
                 notes.add("Line " + row.line() + " is skipped as a title.");
+                hasTitle = true;
             } else if (header != null) {
                 return check(row, header);
             } else {
@@ -204,9 +230,20 @@ final class TableRows implements Row.Source {
                 if (!hasHeader) {
                     return check(row, row);
                 }
+                noteHeader(row);
             }
         }
         return null;
+    }
+
+    /** Any row of text could be a record, unless it has the names "key" and "value". */
+    private void noteHeader(Cells row) {
+        if (headerLine == null && (hasTitle || usualNames(row) < 2)) {
+            String all = String.join(", ", names);
+            notes.add("Line " + row.line() + " is read as the header ("
+                    + (all.length() > SHOWN_CHARS ? all.substring(0, SHOWN_CHARS) + "..." : all)
+                    + "). If the file has none, set the header line to 0.");
+        }
     }
 
     private void readHeader(Cells row) {

@@ -12,6 +12,7 @@ import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -64,6 +65,15 @@ final class RecordReaderTest {
     }
 
     @Test
+    void theLastLineOfALongFileCanDecideItsEncodingAndShape() throws IOException {
+        String text = "{\"value\":1}\n".repeat(10_000) + "{\"value\":2,\"unit\":\"\u00b5g\"}";
+        JsonArray records =
+                read(JsonObject.of("file", "a.jsonl", "text", text, "encoding", "latin1"), new LinkedHashSet<>());
+        assertThat(records.getJsonObject(0).getString("value")).isEqualTo("{\"value\":1}");
+        assertThat(records.getJsonObject(10_000).getString("value")).contains("\u00b5g");
+    }
+
+    @Test
     void aDamagedFileGivesRecordsOrAMessage() throws IOException {
         Random random = new Random(81);
         String marks = "\"',;\t\r\n\\[]{}: 0#";
@@ -94,11 +104,13 @@ final class RecordReaderTest {
         one.getJsonObject("settings", new JsonObject())
                 .forEach(it -> settings.put(it.getKey(), (String) it.getValue()));
         RecordReader reader = new RecordReader(
-                new ByteArrayInputStream(one.getString("text").getBytes(one.getString("encoding", "utf-8"))),
+                () -> new ByteArrayInputStream(one.getString("text").getBytes(one.getString("encoding", "utf-8"))),
                 one.getString("file"),
                 new RecordReader.Options(
                         options.getString("format"),
+                        options.containsKey("encoding") ? Charset.forName(options.getString("encoding")) : null,
                         options.getInteger("headerLine"),
+                        options.getString("separator"),
                         options.getString("key"),
                         options.getString("value"),
                         options.getString("time")),

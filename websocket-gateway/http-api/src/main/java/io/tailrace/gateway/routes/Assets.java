@@ -59,6 +59,7 @@ public final class Assets {
             "dialogs.js",
             "diff.js",
             "dom.js",
+            "encodings.js",
             "files.js",
             "filter.js",
             "format.js",
