@@ -16,6 +16,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.TrustManagerFactory;
 import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.config.SslConfigs;
 import org.apache.kafka.common.config.types.Password;
@@ -75,6 +77,16 @@ public final class ClientSecurity {
     /** Returns settings for TLS with the JVM's default trust store. */
     public static ClientSecurity encrypted() {
         return new ClientSecurity(new Encryption(HOST_NAMES, null, null, null), Optional.empty(), null);
+    }
+
+    /**
+     * Returns settings for TLS with these certificates, on Vert.x 4 and 5. Host names are verified.
+     *
+     * @param keys the client's own key and certificate; it may have none
+     */
+    public static ClientSecurity encrypted(KeyManagerFactory keys, TrustManagerFactory trusted) {
+        Encryption encryption = new Encryption(HOST_NAMES, KeyCertOptions.wrap(keys), TrustOptions.wrap(trusted), null);
+        return new ClientSecurity(encryption, Optional.empty(), null);
     }
 
     public ClientSecurity with(Login other) {

@@ -3,6 +3,8 @@ package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
 import io.tailrace.client.internal.admin.HealthCheck;
+import io.tailrace.client.internal.consume.GroupMember;
+import io.tailrace.client.internal.consume.SharingMember;
 import io.tailrace.client.internal.consume.TypedRecords;
 import io.tailrace.client.internal.net.Brokers;
 import io.tailrace.client.internal.net.Gateway;
@@ -180,6 +182,19 @@ public final class TailraceClient {
     /** Returns the operations on topics, settings, groups and offsets. */
     public Admin admin() {
         return new Admin(bridge, brokers);
+    }
+
+    /**
+     * Ends the streams of {@code process}, {@code join} and {@code share} gracefully. They stop delivering, wait for the
+     * acknowledgements of delivered records, commit, leave their groups and complete. Producers and other streams keep
+     * working, so a program that shuts down can call this first, and close the client after its last request.
+     *
+     * @return fails with a {@link java.util.concurrent.TimeoutException} if work remains after the timeout. Its streams have then failed
+     *     too, and have left their groups
+     */
+    public Uni<Void> leaveGroups(Duration timeout) {
+        return bridge.uni(() ->
+                lifecycle.finish(stream -> stream instanceof GroupMember || stream instanceof SharingMember, timeout));
     }
 
     /**

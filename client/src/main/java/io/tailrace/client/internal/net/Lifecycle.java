@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -171,6 +172,19 @@ public final class Lifecycle {
      */
     public Future<Void> close(Duration timeout) {
         return close(timeout, new IllegalStateException("the client is closed"), Part::stop);
+    }
+
+    /**
+     * Ends some streams as a graceful close does, and leaves the client open. If their work outlasts the timeout, they
+     * are stopped, and the result fails.
+     */
+    public Future<Void> finish(Predicate<Part> which, Duration timeout) {
+        Set<Part> chosen = streams.stream().filter(which).collect(Collectors.toSet());
+        return Retries.within(vertx, timeout, all(chosen, Part::finish)).recover(late -> {
+            chosen.retainAll(streams);
+            return Retries.within(vertx, LEAVE_TIMEOUT, all(chosen, stream -> stream.stop(late)))
+                    .transform(stopped -> Future.failedFuture(late));
+        });
     }
 
     /** Closes the client because Vert.x is closing, or the verticle that created the client is undeployed. */
