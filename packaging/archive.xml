@@ -52,6 +52,15 @@
       <outputDirectory/>
       <includes>
         <include>LICENSE</include>
+        <!-- The manual, in the layout of the repository, so that the links between its pages work -->
+        <include>*.md</include>
+        <include>docs/**</include>
+        <include>client*/README.md</include>
+        <include>examples/README.md</include>
+        <include>examples/java/README.md</include>
+        <include>schemas/README.md</include>
+        <include>test-kit/README.md</include>
+        <include>websocket-gateway/src/main/web/README.md</include>
       </includes>
     </fileSet>
     <fileSet>
