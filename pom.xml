@@ -61,6 +61,8 @@
     <module>test-kit/node</module>
     <module>test-kit/quarkus</module>
     <module>test-kit/quarkus-deployment</module>
+    <module>client/spring-boot-starter</module>
+    <module>client/spring-boot-test</module>
     <module>client/tests</module>
     <module>examples/java</module>
     <module>packaging</module>
@@ -109,6 +111,9 @@
     <inject.version>2.0.1</inject.version>
     <reactor.version>3.8.7</reactor.version>
     <quarkus.version>3.33.2</quarkus.version>
+    <spring.boot3.version>3.5.16</spring.boot3.version>
+    <spring.boot4.version>4.2.0</spring.boot4.version>
+    <jackson3.version>3.1.8</jackson3.version>
     <microprofile.config.version>3.1</microprofile.config.version>
 
     <!-- false in the profile "library" of the Java clients, which bin/release deploys -->

@@ -24,6 +24,8 @@
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-schemas</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-test-kit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-test-node</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-spring-boot-starter</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-spring-boot-test</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-quarkus</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-quarkus-deployment</artifactId><version>${project.version}</version></dependency>
     </dependencies>

@@ -51,7 +51,8 @@ final class ConsoleImportIT {
         browser.named("button", "More").click();
         browser.named("button", "Write a file").click();
         browser.find("dialog input[type=file]")
-                .sendKeys(Files.writeString(dir.resolve(topic + ".csv"), text, ISO_8859_1).toString());
+                .sendKeys(Files.writeString(dir.resolve(topic + ".csv"), text, ISO_8859_1)
+                        .toString());
     }
 
     private static List<String> run(String input, String... words) {

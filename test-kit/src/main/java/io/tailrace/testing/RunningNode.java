@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -45,11 +46,12 @@ public final class RunningNode implements AutoCloseable {
     private final Thread atExit;
     private final CompletableFuture<Banner> started = new CompletableFuture<>();
     private final ArrayDeque<String> lastLines = new ArrayDeque<>();
+    private final List<Runnable> beforeExit = new CopyOnWriteArrayList<>();
 
     private RunningNode(Process process, Path folder) {
         this.process = process;
         this.folder = folder;
-        this.atExit = new Thread(this::end, "tailrace-node-stop");
+        this.atExit = new Thread(this::exit, "tailrace-node-stop");
     }
 
     /** Starts a node and waits until it serves. */
@@ -155,6 +157,19 @@ public final class RunningNode implements AutoCloseable {
     /** Returns the URL of the gateway and the console, such as {@code http://localhost:41234/}. */
     public String web() {
         return started.join().web();
+    }
+
+    /** Adds a task that runs before the node stops with the JVM, such as closing an application that still uses it. */
+    public void beforeExit(Runnable task) {
+        beforeExit.add(task);
+    }
+
+    private void exit() {
+        try {
+            beforeExit.forEach(Runnable::run);
+        } finally {
+            end();
+        }
     }
 
     /** Stops the node and deletes its data. */

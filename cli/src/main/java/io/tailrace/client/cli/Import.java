@@ -115,7 +115,8 @@ final class Import {
     private static String separator(String typed) {
         String separator = typed.equals("\\t") ? "\t" : typed;
         if (separator.length() != 1 || "\"\r\n".contains(separator)) {
-            throw new MisuseException("--separator is one character such as ';', or \\t for a tab, not '" + typed + "'");
+            throw new MisuseException(
+                    "--separator is one character such as ';', or \\t for a tab, not '" + typed + "'");
         }
         return separator;
     }

@@ -64,7 +64,8 @@ final class ImportIT {
     @Test
     void eachAssumptionNamesTheOptionThatChangesIt() throws Exception {
         node.topic("towns", 1);
-        String file = Files.writeString(dir.resolve("towns.csv"), "M\u00fcller, Mira;Oslo\nLund, Tom;Bern\n", ISO_8859_1)
+        String file = Files.writeString(
+                        dir.resolve("towns.csv"), "M\u00fcller, Mira;Oslo\nLund, Tom;Bern\n", ISO_8859_1)
                 .toString();
 
         assertThat(run("", "produce", "towns", file, "--dry-run").complaints())

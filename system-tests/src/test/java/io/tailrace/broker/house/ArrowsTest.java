@@ -178,6 +178,16 @@ final class ArrowsTest {
                 .dependOnClassesThat(others.and(not(resideInAnyPackage("io.tailrace.schemas")))));
     }
 
+    @Test
+    void springStaysInItsStarter() {
+        check(noClasses()
+                .that()
+                .resideOutsideOfPackages("io.tailrace.client.spring", "io.tailrace.testing.spring")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("org.springframework.."));
+    }
+
     /** It is compiled with Vert.x 5 and runs on 4.5 too, which takes no promise there. */
     @Test
     void clientHandsNoPromiseToAFuture() {
@@ -187,7 +197,8 @@ final class ArrowsTest {
                         "io.tailrace.client",
                         "io.tailrace.client.internal..",
                         "io.tailrace.client.messaging",
-                        "io.tailrace.client.reactor")
+                        "io.tailrace.client.reactor",
+                        "io.tailrace.client.spring")
                 .should()
                 .callMethod(Future.class, "onComplete", Completable.class));
     }

@@ -43,6 +43,7 @@ public class WebFluxGreeter {
     @GetMapping(path = "/greetings", produces = MediaType.TEXT_EVENT_STREAM_VALUE)
     Flux<String> greetings() {
         return receiver.receive()
+                .doOnNext(name -> name.receiverOffset().acknowledge())
                 .map(name -> "hello " + name.value());
     }
 

@@ -43,5 +43,6 @@ class WebFluxGreeterTest {
                 .getResponseBody()
                 .blockFirst(Duration.ofSeconds(30));
         assertEquals("hello Dave", greeting);
+        BROKER.awaitProcessed("greeters", "names");
     }
 }

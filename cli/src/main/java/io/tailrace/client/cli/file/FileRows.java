@@ -71,8 +71,8 @@ final class FileRows {
 
     private static String tableOrLines(String head, Set<String> notes) {
         boolean isTable = isTable(head);
-        notes.add("The file is read as " + (isTable ? "a table" : "lines of text")
-                + ". To change that, set the format.");
+        notes.add(
+                "The file is read as " + (isTable ? "a table" : "lines of text") + ". To change that, set the format.");
         return isTable ? "csv" : "lines";
     }
 
