@@ -94,7 +94,8 @@ final class SickEpisode {
                 .forEach(it -> report(Kind.STALE_LEADER, "the former leader of " + it + " acknowledged acks=1"));
         referee.await("all clients continue after " + name, () -> load.stalled(wholeMs, true));
         List<Send> failed = load.failed(beganMs);
-        if (!failed.isEmpty()) {
+        // While all nodes are down, a client may give up.
+        if (!failed.isEmpty() && !fault.hitsAllNodes()) {
             report(Kind.NO_PROGRESS, failed.size() + " records failed, first " + failed.getFirst());
         }
     }
