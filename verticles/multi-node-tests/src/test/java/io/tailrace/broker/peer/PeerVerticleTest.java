@@ -103,6 +103,24 @@ class PeerVerticleTest {
     }
 
     @Test
+    void replacesASilentConnection() throws Exception {
+        Promise<Void> closed = Promise.promise();
+        server.serve(0, Future::succeededFuture);
+        server.serve(1, request -> Promise.<Buffer>promise().future());
+        server.onEnds(address -> {}, closed::tryComplete);
+        await(vertx.deployVerticle(server));
+        PeerVerticle client = client(SECRET);
+        await(client.call(address, 0, Buffer.buffer("first"), PATIENCE_MS));
+
+        assertThatThrownBy(() -> await(client.call(address, 1, Buffer.buffer(), 2 * PeerVerticle.MAX_SILENCE_MS)))
+                .hasCauseInstanceOf(TimeoutException.class);
+
+        await(closed.future());
+        assertThat(await(client.call(address, 0, Buffer.buffer("again"), PATIENCE_MS)))
+                .hasToString("again");
+    }
+
+    @Test
     void returnsTheOtherSidesFailure() throws Exception {
         server.serve(0, request -> Future.failedFuture("not today"));
         await(vertx.deployVerticle(server));

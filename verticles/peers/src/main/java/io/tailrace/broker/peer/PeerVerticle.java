@@ -23,6 +23,7 @@ import java.net.Socket;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,6 +41,7 @@ import org.slf4j.LoggerFactory;
  * direction, opened when first needed. A connection carries any number of requests, answered in any order.
  *
  * <p>When a connection fails, its open requests fail, and the next request connects again. Retrying is up to the caller.
+ * A silent connection counts as failed, because after a network outage TCP may wait minutes before it retransmits.
  */
 public final class PeerVerticle extends VerticleBase {
 
@@ -66,6 +68,9 @@ public final class PeerVerticle extends VerticleBase {
     private static final Logger LOG = LoggerFactory.getLogger(PeerVerticle.class);
 
     private static final int CONNECT_TIMEOUT_MS = 2_000;
+
+    /** A connection is closed if its oldest request times out, and it has given no response for this long. */
+    static final long MAX_SILENCE_MS = 2_000;
 
     private static final int REFUSAL_TRIES = 3;
     private static final long REFUSAL_RETRY_MS = 30;
@@ -293,8 +298,8 @@ public final class PeerVerticle extends VerticleBase {
     private final class Link {
 
         private final PeerAddress to;
-        private final Map<Long, Waiting> waiting = new HashMap<>();
-        private final Map<Long, Buffer> unsent = new java.util.LinkedHashMap<>();
+        private final Map<Long, Waiting> waiting = new LinkedHashMap<>();
+        private final Map<Long, Buffer> unsent = new LinkedHashMap<>();
         private @Nullable NetSocket socket;
         private boolean dialling;
         private boolean open;
@@ -304,6 +309,9 @@ public final class PeerVerticle extends VerticleBase {
         private long alarmNanos;
 
         private boolean alarmed;
+
+        /** The time of the first request that was written after the last response; null if there is none. */
+        private @Nullable Long silentSinceNanos;
 
         Link(PeerAddress to) {
             this.to = to;
@@ -347,6 +355,9 @@ public final class PeerVerticle extends VerticleBase {
             long nowNanos = System.nanoTime();
             List<Promise<Buffer>> late = new ArrayList<>();
             long nextNanos = Long.MAX_VALUE;
+            // A later request may only be waiting behind a large one on a slow link.
+            boolean isOldestLate =
+                    !waiting.isEmpty() && waiting.values().iterator().next().dueNanos() - nowNanos <= 0;
             for (Iterator<Map.Entry<Long, Waiting>> all = waiting.entrySet().iterator(); all.hasNext(); ) {
                 Map.Entry<Long, Waiting> it = all.next();
                 long leftNanos = it.getValue().dueNanos() - nowNanos;
@@ -358,7 +369,11 @@ public final class PeerVerticle extends VerticleBase {
                     nextNanos = Math.min(nextNanos, leftNanos);
                 }
             }
-            if (!waiting.isEmpty()) {
+            if (isOldestLate
+                    && silentSinceNanos != null
+                    && nowNanos - silentSinceNanos >= TimeUnit.MILLISECONDS.toNanos(MAX_SILENCE_MS)) {
+                broken(to + " has stopped responding", null);
+            } else if (!waiting.isEmpty()) {
                 alarm(nowNanos + nextNanos);
             }
             late.forEach(answer -> answer.tryFail(new TimeoutException(to + " does not answer in time")));
@@ -382,6 +397,9 @@ public final class PeerVerticle extends VerticleBase {
             OutboundHandshake introduction = new OutboundHandshake(secret, tls, made);
             PeerFrames[] frames = new PeerFrames[1];
             frames[0] = new PeerFrames(made, frame -> {
+                if (socket != made) {
+                    return; // a late response on a connection that was given up
+                }
                 if (open) {
                     answered(frame);
                     return;
@@ -424,11 +442,15 @@ public final class PeerVerticle extends VerticleBase {
         private void write(Buffer frame) {
             NetSocket to = socket;
             if (to != null) {
+                if (silentSinceNanos == null) {
+                    silentSinceNanos = System.nanoTime();
+                }
                 to.write(frame).onFailure(failure -> close(to));
             }
         }
 
         private void answered(Buffer frame) {
+            silentSinceNanos = null;
             if (frame.length() < 9) {
                 broken(to + " sent a malformed response", null);
                 return;
@@ -451,6 +473,7 @@ public final class PeerVerticle extends VerticleBase {
             socket = null;
             open = false;
             dialling = false;
+            silentSinceNanos = null;
             unsent.clear();
             List<Waiting> lost = List.copyOf(waiting.values());
             waiting.clear();
