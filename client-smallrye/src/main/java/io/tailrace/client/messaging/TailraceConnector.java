@@ -186,7 +186,11 @@ public class TailraceConnector implements InboundConnector, OutboundConnector, H
                 .flatMap(IncomingChannel::failure)
                 .or(() -> last == null
                         ? Optional.of("no broker has responded yet")
-                        : last.trouble().filter(any -> !last.isReachable()));
+                        : last.trouble().filter(any -> !last.isReachable() || lacksLeader(last)));
+    }
+
+    private static boolean lacksLeader(ClientHealth health) {
+        return health.reading().stream().anyMatch(partition -> partition.lag() < 0);
     }
 
     /** Closes the connector when the application stops. */

@@ -10,7 +10,6 @@ import io.tailrace.client.internal.consume.OffsetLookup;
 import io.tailrace.client.internal.net.Brokers;
 import io.tailrace.client.internal.net.Connections;
 import io.vertx.core.Future;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -49,22 +48,30 @@ public final class GroupRequests {
         this.requests = new RequestRetries(brokers);
     }
 
-    /** Lists the groups of all nodes, because each node knows only the groups that it coordinates. */
+    /**
+     * Lists the groups of all nodes, because each node knows only the groups that it coordinates. A retry asks all nodes
+     * again, because those of a failed node move to the others.
+     */
     public Future<Set<String>> names() {
-        return brokers.withRetries(brokers::members).compose(nodes -> {
-            List<Future<ListGroupsResponseData>> asked = new ArrayList<>();
-            nodes.keySet()
-                    .forEach(node -> asked.add(requests.ask(
-                            () -> brokers.node(node, Connections.ASK),
-                            new ListGroupsRequestData(),
-                            LIST_VERSION,
-                            response -> RequestRetries.refusal(response.errorCode(), null))));
+        return brokers.withRetries(() -> brokers.members().compose(nodes -> {
+            List<Future<ListGroupsResponseData>> asked =
+                    nodes.keySet().stream().map(this::groupsOf).toList();
             return Future.all(asked).map(all -> {
                 Set<String> names = new HashSet<>();
                 asked.forEach(one -> one.result().groups().forEach(group -> names.add(group.groupId())));
                 return names;
             });
-        });
+        }));
+    }
+
+    private Future<ListGroupsResponseData> groupsOf(int node) {
+        return brokers.node(node, Connections.ASK)
+                .compose(connection ->
+                        connection.<ListGroupsResponseData>ask(new ListGroupsRequestData(), LIST_VERSION))
+                .compose(response -> {
+                    Throwable refusal = RequestRetries.refusal(response.errorCode(), null);
+                    return refusal == null ? Future.succeededFuture(response) : Future.failedFuture(refusal);
+                });
     }
 
     public Future<Group> describe(String name) {

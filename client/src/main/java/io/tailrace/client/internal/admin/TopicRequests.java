@@ -84,7 +84,7 @@ public final class TopicRequests {
         return brokers.withRetries(() -> brokers.describe(name)).compose(topic -> {
             Throwable refusal = RequestRetries.refusal(topic.errorCode(), "there is no topic " + name);
             return refusal == null
-                    ? brokers.members().map(nodes -> description(topic, nodes))
+                    ? brokers.withRetries(brokers::members).map(nodes -> description(topic, nodes))
                     : Future.failedFuture(refusal);
         });
     }

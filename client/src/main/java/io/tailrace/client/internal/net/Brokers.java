@@ -3,16 +3,17 @@ package io.tailrace.client.internal.net;
 
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.internal.net.Connections.Use;
+import io.tailrace.client.internal.runtime.FirstResponse;
 import io.tailrace.client.internal.runtime.Retries;
 import io.tailrace.client.internal.runtime.VertxInternals;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.SocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -32,6 +33,7 @@ import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
@@ -55,9 +57,6 @@ public final class Brokers {
 
     private static final Duration FOREVER = Duration.ofNanos(Long.MAX_VALUE);
 
-    /** How long a connection attempt runs alone before the next address is tried too. */
-    private static final long NEXT_ADDRESS_DELAY_MS = 1_000;
-
     /**
      * The metadata of a topic.
      *
@@ -76,8 +75,8 @@ public final class Brokers {
     private final ClientOptions options;
     private final Connections connections;
     private final Retries attempts;
-    private final List<SocketAddress> bootstrap;
-    private final Map<Integer, SocketAddress> nodes = new HashMap<>();
+    private final KnownNodes nodes;
+    private final NodeWatch watch;
     private final Set<Integer> nodesInRack = new HashSet<>();
     private final Map<String, Future<TopicView>> topics = new HashMap<>();
     private final Map<Uuid, String> topicNames = new HashMap<>();
@@ -94,8 +93,9 @@ public final class Brokers {
         this.options = options;
         this.connections = new Connections(vertx, internals, options, security);
         this.attempts = new Retries(vertx);
-        this.bootstrap =
-                options.bootstrapServers().stream().map(Brokers::address).toList();
+        this.nodes = new KnownNodes(
+                options.bootstrapServers().stream().map(Brokers::address).toList());
+        this.watch = new NodeWatch(vertx, connections, nodes, polled -> askForNodes(polled).onSuccess(this::takeNodes), this::abandon);
     }
 
     /**
@@ -118,51 +118,76 @@ public final class Brokers {
 
     /** Returns a connection to any broker: an open one if possible, otherwise to the first address that responds. */
     public Future<Connection> any() {
-        Future<Connection> ready = connections.ready(Connections.ASK);
-        if (ready != null) {
-            return ready;
-        }
-        List<SocketAddress> known = new ArrayList<>(bootstrap);
-        nodes.values().stream().filter(node -> !bootstrap.contains(node)).forEach(known::add);
-        Collections.rotate(known, -nextTried++);
-        return connectToFirst(known);
+        return FirstResponse.of(vertx, byPreference(), address -> connections.to(address, Connections.ASK));
     }
 
-    /** Tries the next address as soon as one fails or is slow, so that a broker that hangs does not hold up the client. */
-    private Future<Connection> connectToFirst(List<SocketAddress> addresses) {
-        Future<Connection> attempt = connections.to(addresses.get(0), Connections.ASK);
-        if (addresses.size() == 1) {
-            return attempt;
+    /** Returns all addresses. Those that may be silent or fenced come last, and open connections first. */
+    private List<SocketAddress> byPreference() {
+        List<SocketAddress> known = new ArrayList<>(nodes.all());
+        if (known.stream().noneMatch(address -> connections.isReady(address, Connections.ASK))) {
+            Collections.rotate(known, -nextTried++);
         }
-        Promise<Connection> first = Promise.promise();
-        Promise<Void> next = Promise.promise();
-        long timer = vertx.setTimer(NEXT_ADDRESS_DELAY_MS, late -> next.tryComplete());
-        attempt.onComplete(done -> {
-            vertx.cancelTimer(timer);
-            if (done.succeeded()) {
-                first.tryComplete(done.result());
-            } else if (Retries.isRetriable(done.cause())) {
-                next.tryComplete();
-            } else {
-                first.tryFail(done.cause());
-            }
-        });
-        next.future()
-                .compose(due -> connectToFirst(addresses.subList(1, addresses.size())))
-                .onSuccess(first::tryComplete)
-                .onFailure(first::tryFail);
-        return first.future();
+        Set<SocketAddress> overdue = watch.overdue();
+        known.sort(Comparator.comparing(nodes::isUnlisted)
+                .thenComparing(overdue::contains)
+                .thenComparing(address -> !connections.isReady(address, Connections.ASK)));
+        return known;
     }
 
     /** Completes when any broker has responded to a request. */
     public Future<Void> reach() {
-        return any().compose(
-                        connection -> connection.ask(new MetadataRequestData().setTopics(List.of()), METADATA_VERSION))
-                .mapEmpty();
+        return FirstResponse.of(vertx, byPreference(), this::reach);
+    }
+
+    /** Completes when the broker at this address has responded to a request. */
+    public Future<Void> reach(SocketAddress address) {
+        return connections.to(address, Connections.ASK).compose(Brokers::askForNodes).mapEmpty();
+    }
+
+    /** Returns the listed nodes from which a response is overdue. They may be silent, or only busy. */
+    public List<SocketAddress> overdueNodes() {
+        return watch.overdue().stream().filter(nodes::isListed).toList();
+    }
+
+    /** Returns true if the newest metadata lists a node with this address. */
+    public boolean isListed(SocketAddress address) {
+        return nodes.isListed(address);
+    }
+
+    /** Returns all addresses at which the client looks for a broker. */
+    public List<SocketAddress> addresses() {
+        return nodes.all();
+    }
+
+    /** Returns a name for messages, such as "node 2 at broker2:9092". */
+    public String name(SocketAddress address) {
+        return nodes.name(address);
+    }
+
+    /** Returns the address of a partition's leader, or null if none is cached. */
+    public @Nullable SocketAddress leaderAddress(TopicPartition partition) {
+        Integer leader = leader(partition);
+        return leader == null ? null : nodes.address(leader);
+    }
+
+    private static Future<MetadataResponseData> askForNodes(Connection connection) {
+        return connection.ask(new MetadataRequestData().setTopics(List.of()), METADATA_VERSION);
+    }
+
+    /** Stops waiting for a fenced node. The caches are cleared first, because failed requests may be retried at once. */
+    private void abandon(SocketAddress address) {
+        log.warn(
+                "{} does not respond, and the cluster does not list it; retrying its requests on other nodes",
+                nodes.name(address));
+        coordinators.values().removeIf(known -> known.succeeded() && address.equals(known.result()));
+        topics.values()
+                .removeIf(known -> known.succeeded()
+                        && known.result().leaders().stream().anyMatch(id -> address.equals(nodes.address(id))));
+        connections.abort(address, "it does not respond, and the cluster does not list it");
     }
 
     public Future<Connection> node(int id, Use use) {
-        SocketAddress address = nodes.get(id);
+        SocketAddress address = nodes.address(id);
         return address == null
                 ? Future.failedFuture(new LeaderNotAvailableException("node " + id + " is not known"))
                 : connections.to(address, use);
@@ -200,6 +225,7 @@ public final class Brokers {
     /** Closes all connections. Running and later operations fail with the cause. */
     Future<Void> end(Throwable cause) {
         vertx.cancelTimer(refreshTimer);
+        watch.end();
         attempts.end(cause);
         return connections.end(cause);
     }
@@ -374,6 +400,9 @@ public final class Brokers {
 
     private Future<TopicView> find(String name) {
         boolean isNew = !topicNames.containsValue(name);
+        if (!isNew) {
+            watch.requestPoll();
+        }
         return attempts.until(
                 failure -> isNew
                                 && failure instanceof UnknownTopicOrPartitionException
@@ -410,13 +439,7 @@ public final class Brokers {
                         new MetadataRequestData().setTopics(asked).setAllowAutoTopicCreation(mayCreate),
                         METADATA_VERSION))
                 .map(response -> {
-                    response.brokers()
-                            .forEach(broker -> nodes.put(
-                                    broker.nodeId(), SocketAddress.inetSocketAddress(broker.port(), broker.host())));
-                    nodesInRack.clear();
-                    response.brokers().stream()
-                            .filter(broker -> options.rack().equals(broker.rack()))
-                            .forEach(broker -> nodesInRack.add(broker.nodeId()));
+                    takeNodes(response);
                     for (MetadataResponseTopic topic : response.topics()) {
                         if (topic.errorCode() == Errors.NONE.code() && topic.name() != null) {
                             topicNames.put(topic.topicId(), topic.name());
@@ -427,6 +450,18 @@ public final class Brokers {
                     }
                     return response;
                 });
+    }
+
+    private void takeNodes(MetadataResponseData response) {
+        Map<Integer, SocketAddress> listed = new HashMap<>();
+        nodesInRack.clear();
+        for (MetadataResponseBroker broker : response.brokers()) {
+            listed.put(broker.nodeId(), SocketAddress.inetSocketAddress(broker.port(), broker.host()));
+            if (options.rack().equals(broker.rack())) {
+                nodesInRack.add(broker.nodeId());
+            }
+        }
+        nodes.list(listed);
     }
 
     private static TopicView view(MetadataResponseTopic topic) {
@@ -471,17 +506,29 @@ public final class Brokers {
     }
 
     public boolean knowsCoordinator(String group) {
+        return coordinatorAddress(group) != null;
+    }
+
+    /** Returns the address of a group's coordinator, or null if none is cached. */
+    public @Nullable SocketAddress coordinatorAddress(String group) {
         Future<SocketAddress> known = coordinators.get(new CoordinatorKey(GROUP, group));
-        return known != null && known.succeeded();
+        return known != null && known.succeeded() ? known.result() : null;
+    }
+
+    /** Completes when the group's coordinator has responded to a request, on the connection that members use. */
+    public Future<?> reachCoordinator(String group) {
+        return coordinator(group).compose(Brokers::askForNodes);
     }
 
     /** Invalidates the cached coordinator of a group. */
     public void forgetCoordinator(String group) {
         coordinators.remove(new CoordinatorKey(GROUP, group));
+        watch.requestPoll();
     }
 
     public void forgetTransactionCoordinator(String id) {
         coordinators.remove(new CoordinatorKey(TRANSACTION, id));
+        watch.requestPoll();
     }
 
     private Future<Connection> coordinator(CoordinatorKey key, Use use) {
@@ -504,9 +551,13 @@ public final class Brokers {
                         : Future.failedFuture(failure))
                 .compose(found -> {
                     Errors error = Errors.forCode(found.errorCode());
-                    return error == Errors.NONE
-                            ? Future.succeededFuture(SocketAddress.inetSocketAddress(found.port(), found.host()))
-                            : Future.failedFuture(error.exception());
+                    if (error != Errors.NONE) {
+                        watch.requestPoll();
+                        return Future.failedFuture(error.exception());
+                    }
+                    SocketAddress address = SocketAddress.inetSocketAddress(found.port(), found.host());
+                    nodes.add(found.nodeId(), address);
+                    return Future.succeededFuture(address);
                 })));
     }
 
@@ -518,6 +569,7 @@ public final class Brokers {
                         FIND_ONE_COORDINATOR_VERSION)
                 .map(response -> new Coordinator()
                         .setErrorCode(response.errorCode())
+                        .setNodeId(response.nodeId())
                         .setHost(response.host())
                         .setPort(response.port()));
     }

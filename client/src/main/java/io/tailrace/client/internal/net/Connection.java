@@ -62,7 +62,11 @@ public final class Connection {
     private final Deque<Pending> inFlight = new ArrayDeque<>();
     private final Map<Short, ApiVersion> versions = new HashMap<>();
     private final Promise<Void> closed = Promise.promise();
+    private final Runnable onWaiting;
     private int correlationId;
+
+    /** When the broker last sent bytes, or else when the client began to wait for them. */
+    private long silentSinceMs;
 
     /** The requests that wait for the end of a throttle time. */
     private final Deque<Buffer> held = new ArrayDeque<>();
@@ -91,7 +95,9 @@ public final class Connection {
             ClientOptions options,
             String broker,
             FirstContact contact,
-            @Nullable Requests metrics) {
+            @Nullable Requests metrics,
+            Runnable onWaiting) {
+        this.onWaiting = onWaiting;
         this.vertx = vertx;
         this.internals = internals;
         this.socket = socket;
@@ -99,12 +105,20 @@ public final class Connection {
         this.broker = broker;
         this.contact = contact;
         this.metrics = metrics;
-        internals.read(socket, new FrameDecoder(this::take, () -> end("it does not speak Kafka's protocol")));
+        FrameDecoder frames = new FrameDecoder(this::take, () -> end("it does not speak Kafka's protocol"));
+        internals.read(socket, bytes -> {
+            silentSinceMs = SteadyClock.nowMs();
+            frames.accept(bytes);
+        });
         socket.exceptionHandler(failure -> end(String.valueOf(failure.getMessage())));
         socket.closeHandler(gone -> onClosed());
     }
 
-    /** Completes when the broker has listed its API versions and the client has logged in. */
+    /**
+     * Completes when the broker has listed its API versions and the client has logged in.
+     *
+     * @param onWaiting called when the connection begins to wait for a response
+     */
     static Future<Connection> ready(
             Vertx vertx,
             VertxInternals internals,
@@ -113,8 +127,9 @@ public final class Connection {
             ConnectionSecurity security,
             String broker,
             FirstContact contact,
-            @Nullable Requests metrics) {
-        Connection connection = new Connection(vertx, internals, socket, options, broker, contact, metrics);
+            @Nullable Requests metrics,
+            Runnable onWaiting) {
+        Connection connection = new Connection(vertx, internals, socket, options, broker, contact, metrics, onWaiting);
         short first = 0; // Use version 0 of ApiVersions, which every broker supports
         return connection
                 .<ApiVersionsResponseData>send(new ApiVersionsRequestData(), first, options.requestTimeout())
@@ -177,6 +192,9 @@ public final class Connection {
         Pending pending =
                 new Pending(api, version, timeout, metrics == null ? null : metrics.sent(api.name(), bytes.length()));
         inFlight.add(pending);
+        if (inFlight.size() == 1) {
+            beginWaiting();
+        }
         if (throttles > 0) {
             held.add(bytes);
         } else {
@@ -186,9 +204,19 @@ public final class Connection {
         return pending.response.future().map(it -> (R) it);
     }
 
+    private void beginWaiting() {
+        silentSinceMs = SteadyClock.nowMs();
+        onWaiting.run();
+    }
+
+    /** Returns how long the broker has sent nothing although it owes a response, or -1 if it owes none. */
+    long silenceMs(long nowMs) {
+        return inFlight.isEmpty() || throttles > 0 ? -1 : nowMs - silentSinceMs;
+    }
+
     private void startTimer(Pending pending) {
         long ms = pending.timeout.toMillis();
-        pending.timerId = vertx.setTimer(ms, late -> end("no response to " + pending.api + " in " + ms + " ms"));
+        pending.timerId = vertx.setTimer(ms, late -> abort("no response to " + pending.api + " in " + ms + " ms"));
     }
 
     /** Holds back requests and suspends their timeouts, because the broker reads nothing for this time (KIP-219). */
@@ -201,6 +229,7 @@ public final class Connection {
                 held.forEach(socket::write);
                 held.clear();
                 inFlight.forEach(this::startTimer);
+                beginWaiting();
             }
         });
     }
@@ -268,6 +297,14 @@ public final class Connection {
             reason = cause;
         }
         socket.close();
+    }
+
+    /** Closes the connection to a broker that may no longer read from it. */
+    void abort(String cause) {
+        if (reason == null) {
+            reason = cause;
+        }
+        internals.abort(socket);
     }
 
     /** Returns a future that completes when the connection has closed, for any reason. */

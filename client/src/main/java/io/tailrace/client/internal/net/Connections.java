@@ -6,6 +6,7 @@ import io.tailrace.client.internal.runtime.Retries;
 import io.tailrace.client.internal.runtime.VertxInternals;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.DisconnectException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,6 +73,52 @@ public final class Connections {
 
     private record Key(SocketAddress to, Use use) {}
 
+    /** A connection, from the start of its setup until it has closed. */
+    private final class Link {
+
+        private final Key key;
+        private final long startedMs = SteadyClock.nowMs();
+        private final Promise<Connection> ready = Promise.promise();
+        private @Nullable NetSocket socket;
+
+        Link(Key key) {
+            this.key = key;
+        }
+
+        Future<Connection> setUp(NetSocket connected) {
+            socket = connected;
+            if (ready.future().failed()) {
+                internals.abort(connected);
+                return ready.future();
+            }
+            return Connection.ready(
+                    vertx,
+                    internals,
+                    connected,
+                    options,
+                    security,
+                    key.to().toString(),
+                    contact,
+                    internals.requestsTo(key.to(), options.clientId() + "-" + key.use().name()),
+                    onWaiting);
+        }
+
+        long silenceMs(long nowMs) {
+            return ready.future().succeeded() ? ready.future().result().silenceMs(nowMs) : nowMs - startedMs;
+        }
+
+        void abort(String reason) {
+            if (ready.future().succeeded()) {
+                ready.future().result().abort(reason);
+            } else {
+                ready.tryFail(new DisconnectException("no connection to " + key.to() + ": " + reason));
+                if (socket != null) {
+                    internals.abort(socket);
+                }
+            }
+        }
+    }
+
     private final Vertx vertx;
     private final VertxInternals internals;
     private final NetClientOptions tcp =
@@ -81,6 +129,11 @@ public final class Connections {
     private final long idleMs;
     private final FirstContact contact = new FirstContact();
     private final Map<Key, Future<Connection>> open = new HashMap<>();
+
+    /** Unlike {@link #open}, this includes retired connections that wait for their last responses. */
+    private final Set<Link> links = new HashSet<>();
+
+    private Runnable onWaiting = () -> {};
 
     /** The brokers whose last connection attempt failed. */
     private final Set<SocketAddress> unreachable = new HashSet<>();
@@ -101,15 +154,37 @@ public final class Connections {
         security.encrypt(tcp);
     }
 
-    /** Returns an open connection of this use to any broker, or null. */
-    @Nullable
-    Future<Connection> ready(Use use) {
-        for (Map.Entry<Key, Future<Connection>> key : open.entrySet()) {
-            if (key.getKey().use() == use && key.getValue().succeeded()) {
-                return key.getValue();
+    /** Sets the listener that is called when a connection begins to wait for its setup or for a response. */
+    void onWaiting(Runnable listener) {
+        onWaiting = listener;
+    }
+
+    /** Returns true if a connection of this use is ready for requests. */
+    boolean isReady(SocketAddress address, Use use) {
+        Future<Connection> known = open.get(new Key(address, use));
+        return known != null && known.succeeded();
+    }
+
+    /** Returns the longest current silence of each broker that owes a response, in milliseconds. */
+    Map<SocketAddress, Long> silences(Use ignored) {
+        long nowMs = SteadyClock.nowMs();
+        Map<SocketAddress, Long> silences = new HashMap<>();
+        for (Link link : links) {
+            long ms = link.silenceMs(nowMs);
+            if (ms >= 0 && link.key.use() != ignored) {
+                silences.merge(link.key.to(), ms, Math::max);
             }
         }
-        return null;
+        return silences;
+    }
+
+    /** Closes all connections to a broker, also those that are being set up. Their requests fail with a retriable error. */
+    void abort(SocketAddress address, String reason) {
+        open.keySet().removeIf(key -> key.to().equals(address));
+        List<Link> aborted =
+                links.stream().filter(link -> link.key.to().equals(address)).toList();
+        aborted.forEach(links::remove);
+        aborted.forEach(link -> link.abort(reason));
     }
 
     public Future<Connection> to(SocketAddress address, Use use) {
@@ -129,23 +204,20 @@ public final class Connections {
             // Created here on the client's context, because Vert.x closes it with the context that creates it.
             net = vertx.createNetClient(tcp);
         }
-        Future<Connection> connecting = connect(vertx, net, address)
-                .compose(socket -> Connection.ready(
-                        vertx,
-                        internals,
-                        socket,
-                        options,
-                        security,
-                        address.toString(),
-                        contact,
-                        internals.requestsTo(address, options.clientId() + "-" + use.name())));
+        Link link = new Link(key);
+        Future<Connection> connecting = link.ready.future();
         open.put(key, connecting);
+        links.add(link);
+        onWaiting.run();
         connecting
                 .onSuccess(connection -> {
                     if (unreachable.remove(address)) {
                         log.info("{} can be reached again", address);
                     }
-                    connection.closed().onComplete(gone -> open.remove(key, connecting));
+                    connection.closed().onComplete(gone -> {
+                        open.remove(key, connecting);
+                        links.remove(link);
+                    });
                     if (!use.hasLocks) {
                         closeIdle(key, connecting, connection);
                     }
@@ -155,6 +227,7 @@ public final class Connections {
                 })
                 .onFailure(failure -> {
                     open.remove(key, connecting);
+                    links.remove(link);
                     if (Retries.isRetriable(failure)) {
                         contact.failed(address.toString(), failure, SteadyClock.nowMs());
                     }
@@ -162,6 +235,10 @@ public final class Connections {
                         log.warn("cannot reach {}: {}", address, failure.toString());
                     }
                 });
+        connect(vertx, net, address)
+                .compose(link::setUp)
+                .onSuccess(link.ready::tryComplete)
+                .onFailure(link.ready::tryFail);
         return connecting;
     }
 

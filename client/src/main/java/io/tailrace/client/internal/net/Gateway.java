@@ -2,7 +2,9 @@
 package io.tailrace.client.internal.net;
 
 import io.tailrace.client.ClientSecurity;
+import io.tailrace.client.internal.runtime.FirstResponse;
 import io.tailrace.client.internal.runtime.VertxInternals;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -13,8 +15,12 @@ import io.vertx.core.http.RequestOptions;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import javax.net.ssl.SSLHandshakeException;
 import org.apache.kafka.clients.producer.BufferExhaustedException;
 import org.apache.kafka.common.KafkaException;
@@ -47,6 +53,7 @@ public final class Gateway {
     private final Context context;
     private final Brokers brokers;
     private final ConnectionSecurity security;
+    private final Map<String, Long> lastResponseMs = new HashMap<>();
     private @Nullable HttpClient http;
     private int current;
     private int inFlight;
@@ -75,7 +82,7 @@ public final class Gateway {
         return url.replaceAll("/+$", "");
     }
 
-    /** Returns the body of a successful response. Unavailable nodes are retried in turn, until the delivery timeout. */
+    /** Returns the body of a successful response. Unavailable or silent nodes are retried in turn, until the delivery timeout. */
     public Future<JsonObject> get(String path) {
         if (inFlight >= MAX_IN_FLIGHT) {
             return Future.failedFuture(
@@ -88,19 +95,30 @@ public final class Gateway {
     }
 
     private Future<Response> attempt(String path) {
-        int index = current;
-        String url = urls.get(index);
+        List<String> inTurn = new ArrayList<>(urls);
+        Collections.rotate(inTurn, -current);
+        return FirstResponse.of(context.owner(), inTurn, this::isSilent, url -> attempt(url, path))
+                .onSuccess(response -> current = urls.indexOf(response.url()));
+    }
+
+    /** A node that responds to other requests is only busy, and asking a second node would add to the load. */
+    private boolean isSilent(String url) {
+        Long lastMs = lastResponseMs.get(url);
+        return lastMs == null || SteadyClock.nowMs() - lastMs >= FirstResponse.HEAD_START_MS;
+    }
+
+    private Future<Response> attempt(String url, String path) {
         RequestOptions request =
                 HttpRequests.to(HttpMethod.GET, URI.create(url + path)).setIdleTimeout(SILENCE_TIMEOUT_MS);
         return authorize(request)
                 .compose(authorized -> send(url, authorized))
                 .map(response -> {
+                    lastResponseMs.put(url, SteadyClock.nowMs());
                     if (List.of(408, 429, 502, 503, 504).contains(response.status())) {
                         throw new NetworkException(response.error());
                     }
                     return response;
-                })
-                .onFailure(failure -> current = (index + 1) % urls.size());
+                });
     }
 
     private Future<RequestOptions> authorize(RequestOptions request) {

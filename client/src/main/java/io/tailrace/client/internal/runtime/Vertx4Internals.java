@@ -3,6 +3,7 @@ package io.tailrace.client.internal.runtime;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
 import io.vertx.core.Context;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -25,6 +26,7 @@ final class Vertx4Internals implements VertxInternals {
 
     private static final String VERTX = "io.vertx.core.impl.VertxInternal";
     private static final String CONTEXT = "io.vertx.core.impl.ContextInternal";
+    private static final String SOCKET = "io.vertx.core.net.impl.NetSocketInternal";
     private static final String CLOSEABLE = "io.vertx.core.Closeable";
     private static final String CLOSE_FUTURE = "io.vertx.core.impl.CloseFuture";
 
@@ -140,6 +142,12 @@ final class Vertx4Internals implements VertxInternals {
     @Override
     public void read(NetSocket socket, Consumer<ByteBuf> handler) {
         socket.handler(bytes -> handler.accept(Unpooled.wrappedBuffer(bytes.getBytes())));
+    }
+
+    @Override
+    public void abort(NetSocket socket) {
+        VertxInternals.abort((ChannelHandlerContext)
+                Objects.requireNonNull(call(SOCKET, socket, "channelHandlerContext", new Class<?>[0])));
     }
 
     @Override

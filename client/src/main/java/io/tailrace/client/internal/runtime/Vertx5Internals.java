@@ -79,6 +79,11 @@ final class Vertx5Internals implements VertxInternals {
     }
 
     @Override
+    public void abort(NetSocket socket) {
+        VertxInternals.abort(((NetSocketInternal) socket).channelHandlerContext());
+    }
+
+    @Override
     public HttpClient newHttpClient(HttpClientOptions options) {
         return vertx.createHttpClient(options);
     }

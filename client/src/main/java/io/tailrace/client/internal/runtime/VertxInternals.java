@@ -2,6 +2,7 @@
 package io.tailrace.client.internal.runtime;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -56,6 +57,17 @@ public interface VertxInternals {
 
     /** Passes the socket's input to the handler. Each buffer is valid only until the handler returns. */
     void read(NetSocket socket, Consumer<ByteBuf> handler);
+
+    /** Closes the socket at once. {@link NetSocket#close} first writes what is queued, which a silent peer never takes. */
+    void abort(NetSocket socket);
+
+    /** Closes a channel past all its handlers, because those of Vert.x and TLS wait for queued writes. */
+    static void abort(ChannelHandlerContext handler) {
+        ChannelHandlerContext first = handler.pipeline().firstContext();
+        if (first != null) {
+            var unused = first.close();
+        }
+    }
 
     HttpClient newHttpClient(HttpClientOptions options);
 

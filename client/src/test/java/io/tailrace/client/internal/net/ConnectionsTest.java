@@ -10,7 +10,6 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.SocketAddress;
@@ -29,8 +28,6 @@ import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
-import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.MessageUtil;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -135,22 +132,13 @@ final class ConnectionsTest {
             ApiVersionsResponseData versions = new ApiVersionsResponseData();
             versions.apiKeys()
                     .add(new ApiVersion().setApiKey(Api.METADATA.key()).setMaxVersion(METADATA_VERSION));
-            response(socket, number, versions, version);
+            FakeCluster.respond(socket, number, versions, version);
         } else {
             requests.add(new Request(
                     System.nanoTime(),
-                    throttleMs -> response(
+                    throttleMs -> FakeCluster.respond(
                             socket, number, new MetadataResponseData().setThrottleTimeMs(throttleMs), version)));
         }
-    }
-
-    private static void response(NetSocket socket, int number, ApiMessage response, short version) {
-        byte[] body =
-                MessageUtil.toByteBufferAccessor(response, version).buffer().array();
-        socket.write(Buffer.buffer()
-                .appendInt(Integer.BYTES + body.length)
-                .appendInt(number)
-                .appendBytes(body));
     }
 
     private <T> Future<T> onContext(Supplier<Future<T>> work) {

@@ -19,6 +19,7 @@ import io.smallrye.mutiny.helpers.test.AssertSubscriber;
 import io.tailrace.client.ClientMeters;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.ClientSecurity;
+import io.tailrace.client.CurrentValues;
 import io.tailrace.client.Membership;
 import io.tailrace.client.Start;
 import io.tailrace.client.TailraceClient;
@@ -222,6 +223,18 @@ class OutagesTest extends InMemoryFixture {
                                 .get(orders, "k"))
                         .value())
                 .isEqualTo("pen");
+    }
+
+    @Test
+    void currentValuesDoNotWaitForASilentNode() {
+        write("pen");
+        List<HttpServerRequest> unanswered = new CopyOnWriteArrayList<>();
+        CurrentValues<String, String> values =
+                client.currentValues(serve(unanswered::add) + "," + broker.web(), strings(), strings());
+        assertThat(await(values.get(orders, "k")).value()).isEqualTo("pen");
+        assertThat(unanswered)
+                .as("the client has not waited for the timeout, which closes the connection")
+                .noneMatch(request -> request.response().closed());
     }
 
     @Test

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.internal.net;
+
+import io.vertx.core.net.SocketAddress;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The addresses of a cluster's nodes, and which of them the newest metadata lists. Pure. */
+final class KnownNodes {
+
+    private final List<SocketAddress> bootstrap;
+
+    /** The last address of each node that a response has ever named. */
+    private final Map<Integer, SocketAddress> addresses = new TreeMap<>();
+
+    private final Map<Integer, SocketAddress> listed = new HashMap<>();
+
+    KnownNodes(List<SocketAddress> bootstrap) {
+        this.bootstrap = bootstrap;
+    }
+
+    /** Takes the nodes of a metadata response, which omits fenced ones. */
+    void list(Map<Integer, SocketAddress> nodes) {
+        if (!nodes.isEmpty()) { // a broker that is starting may list none
+            addresses.putAll(nodes);
+            listed.clear();
+            listed.putAll(nodes);
+        }
+    }
+
+    /** Takes a node that another response has named, such as a coordinator. */
+    void add(int id, SocketAddress address) {
+        addresses.putIfAbsent(id, address);
+    }
+
+    @Nullable
+    SocketAddress address(int id) {
+        return addresses.get(id);
+    }
+
+    int size() {
+        return addresses.size();
+    }
+
+    /** Returns the bootstrap addresses, and then those of the nodes. */
+    List<SocketAddress> all() {
+        return Stream.concat(bootstrap.stream(), addresses.values().stream())
+                .distinct()
+                .toList();
+    }
+
+    boolean isListed(SocketAddress address) {
+        return listed.containsValue(address);
+    }
+
+    /**
+     * Returns true if the address may belong to a node that the cluster has fenced. A bootstrap address that no node
+     * advertises, such as that of a load balancer, can lead to any node, so it counts while any node is missing.
+     */
+    boolean isUnlisted(SocketAddress address) {
+        Set<Integer> present = listed.keySet();
+        return !present.isEmpty()
+                && !isListed(address)
+                && (!bootstrap.contains(address) || !present.containsAll(addresses.keySet()));
+    }
+
+    /** Returns a name for messages, such as "node 2 at broker2:9092". */
+    String name(SocketAddress address) {
+        return addresses.entrySet().stream()
+                .filter(node -> node.getValue().equals(address))
+                .findFirst()
+                .map(node -> "node " + node.getKey() + " at " + address)
+                .orElseGet(() -> "the broker at " + address);
+    }
+}
