@@ -50,56 +50,60 @@ final class Groups {
 
     private static int list(TypedCommand call) {
         try (Cluster cluster = Server.cluster(call)) {
-            if (call.has("--names")) {
-                return CommandOutput.names(
-                        call,
-                        cluster.nodes().stream()
-                                .flatMap(node -> listed(cluster, node).stream())
-                                .map(ListedGroup::groupId)
-                                .sorted()
-                                .toList());
-            }
-            List<Row> rows = new ArrayList<>();
-            Map<String, Map<TopicPartition, Long>> committed = new LinkedHashMap<>();
-            Map<String, Map<TopicPartition, ShareGroups.Progress>> shared = new LinkedHashMap<>();
-            List<GroupMembers> groups = new ArrayList<>();
-            for (int node : cluster.nodes()) {
-                List<ListedGroup> mine = listed(cluster, node);
-                groups.addAll(GroupMembers.of(cluster, node, mine));
-                committed.putAll(committed(
-                        cluster,
-                        node,
-                        mine.stream()
-                                .filter(group -> !ShareGroups.isShareGroup(group))
-                                .map(ListedGroup::groupId)
-                                .toList()));
-                shared.putAll(ShareGroups.progress(
-                        cluster,
-                        node,
-                        mine.stream()
-                                .filter(ShareGroups::isShareGroup)
-                                .map(ListedGroup::groupId)
-                                .toList()));
-            }
-            Set<TopicPartition> all = new TreeSet<>(BY_NAME);
-            committed.values().forEach(offsets -> all.addAll(offsets.keySet()));
-            Map<TopicPartition, Long> ends = Offsets.available(cluster, all, Moment.LATEST);
-            for (GroupMembers group : groups) {
-                long behind = committed.getOrDefault(group.name(), Map.of()).entrySet().stream()
-                        .mapToLong(entry -> behind(ends.get(entry.getKey()), entry.getValue()))
-                        .sum();
-                behind += shared.getOrDefault(group.name(), Map.of()).values().stream()
-                        .mapToLong(ShareGroups.Progress::behind)
-                        .sum();
-                rows.add(new Row(group, behind));
-            }
-            rows.sort(Comparator.comparing(Row::behind).reversed().thenComparing(row -> row.group()
-                    .name()));
-            Table table = new Table("GROUP", "STATE", "MEMBERS", "BEHIND");
-            rows.forEach(row -> table.row(
-                    row.group().name(), row.group().state(), row.group().members(), row.behind()));
-            return CommandOutput.print(call, table);
+            return Retry.afterFailover(() -> list(call, cluster));
         }
+    }
+
+    private static int list(TypedCommand call, Cluster cluster) {
+        if (call.has("--names")) {
+            return CommandOutput.names(
+                    call,
+                    cluster.nodes().stream()
+                            .flatMap(node -> listed(cluster, node).stream())
+                            .map(ListedGroup::groupId)
+                            .sorted()
+                            .toList());
+        }
+        List<Row> rows = new ArrayList<>();
+        Map<String, Map<TopicPartition, Long>> committed = new LinkedHashMap<>();
+        Map<String, Map<TopicPartition, ShareGroups.Progress>> shared = new LinkedHashMap<>();
+        List<GroupMembers> groups = new ArrayList<>();
+        for (int node : cluster.nodes()) {
+            List<ListedGroup> mine = listed(cluster, node);
+            groups.addAll(GroupMembers.of(cluster, node, mine));
+            committed.putAll(committed(
+                    cluster,
+                    node,
+                    mine.stream()
+                            .filter(group -> !ShareGroups.isShareGroup(group))
+                            .map(ListedGroup::groupId)
+                            .toList()));
+            shared.putAll(ShareGroups.progress(
+                    cluster,
+                    node,
+                    mine.stream()
+                            .filter(ShareGroups::isShareGroup)
+                            .map(ListedGroup::groupId)
+                            .toList()));
+        }
+        Set<TopicPartition> all = new TreeSet<>(BY_NAME);
+        committed.values().forEach(offsets -> all.addAll(offsets.keySet()));
+        Map<TopicPartition, Long> ends = Offsets.available(cluster, all, Moment.LATEST);
+        for (GroupMembers group : groups) {
+            long behind = committed.getOrDefault(group.name(), Map.of()).entrySet().stream()
+                    .mapToLong(entry -> behind(ends.get(entry.getKey()), entry.getValue()))
+                    .sum();
+            behind += shared.getOrDefault(group.name(), Map.of()).values().stream()
+                    .mapToLong(ShareGroups.Progress::behind)
+                    .sum();
+            rows.add(new Row(group, behind));
+        }
+        rows.sort(Comparator.comparing(Row::behind).reversed().thenComparing(row -> row.group()
+                .name()));
+        Table table = new Table("GROUP", "STATE", "MEMBERS", "BEHIND");
+        rows.forEach(row -> table.row(
+                row.group().name(), row.group().state(), row.group().members(), row.behind()));
+        return CommandOutput.print(call, table);
     }
 
     private static long behind(@Nullable Long end, long committed) {
@@ -108,7 +112,7 @@ final class Groups {
 
     /** Lists the groups of all types that this node coordinates. */
     static List<ListedGroup> all(Cluster cluster, int node) {
-        return Retry.with(() -> {
+        return Retry.onOneNode(() -> {
             ListGroupsResponseData groups =
                     cluster.node(node, new ListGroupsRequestData(), new ListGroupsResponseData());
             CommandException.check("groups of node " + node, groups.errorCode(), null);
@@ -188,41 +192,45 @@ final class Groups {
     }
 
     private static int show(TypedCommand call) {
-        String name = call.word(0);
         try (Cluster cluster = Server.cluster(call)) {
-            int node = cluster.coordinator(name);
-            boolean isShared = ShareGroups.isShareGroup(found(cluster, node, name));
-            Map<TopicPartition, String> owners = known(cluster, name).owners();
-            Map<TopicPartition, ShareGroups.Progress> progress = isShared
-                    ? ShareGroups.progress(cluster, node, List.of(name)).getOrDefault(name, Map.of())
-                    : Map.of();
-            Map<TopicPartition, Long> committed = new HashMap<>();
-            if (isShared) {
-                progress.forEach((partition, at) -> {
-                    if (at.next() >= 0) {
-                        committed.put(partition, at.next());
-                    }
-                });
-            } else {
-                committed.putAll(committed(cluster, node, List.of(name)).getOrDefault(name, Map.of()));
-            }
-            Set<TopicPartition> all = new TreeSet<>(BY_NAME);
-            all.addAll(committed.keySet());
-            all.addAll(owners.keySet());
-            Map<TopicPartition, Long> ends = Offsets.available(cluster, all, Moment.LATEST);
-            Table table = new Table("TOPIC", "PARTITION", "BEHIND", "MEMBER", "NEXT", "END");
-            for (TopicPartition partition : all) {
-                Long next = committed.get(partition);
-                Long end = ends.get(partition);
-                table.row(
-                        partition.topic(),
-                        partition.partition(),
-                        next == null || end == null ? null : left(progress.get(partition), end, next),
-                        owners.get(partition),
-                        next,
-                        end);
-            }
-            return CommandOutput.print(call, table);
+            return Retry.afterFailover(() -> show(call, cluster));
         }
+    }
+
+    private static int show(TypedCommand call, Cluster cluster) {
+        String name = call.word(0);
+        int node = cluster.coordinator(name);
+        boolean isShared = ShareGroups.isShareGroup(found(cluster, node, name));
+        Map<TopicPartition, String> owners = known(cluster, name).owners();
+        Map<TopicPartition, ShareGroups.Progress> progress = isShared
+                ? ShareGroups.progress(cluster, node, List.of(name)).getOrDefault(name, Map.of())
+                : Map.of();
+        Map<TopicPartition, Long> committed = new HashMap<>();
+        if (isShared) {
+            progress.forEach((partition, at) -> {
+                if (at.next() >= 0) {
+                    committed.put(partition, at.next());
+                }
+            });
+        } else {
+            committed.putAll(committed(cluster, node, List.of(name)).getOrDefault(name, Map.of()));
+        }
+        Set<TopicPartition> all = new TreeSet<>(BY_NAME);
+        all.addAll(committed.keySet());
+        all.addAll(owners.keySet());
+        Map<TopicPartition, Long> ends = Offsets.available(cluster, all, Moment.LATEST);
+        Table table = new Table("TOPIC", "PARTITION", "BEHIND", "MEMBER", "NEXT", "END");
+        for (TopicPartition partition : all) {
+            Long next = committed.get(partition);
+            Long end = ends.get(partition);
+            table.row(
+                    partition.topic(),
+                    partition.partition(),
+                    next == null || end == null ? null : left(progress.get(partition), end, next),
+                    owners.get(partition),
+                    next,
+                    end);
+        }
+        return CommandOutput.print(call, table);
     }
 }

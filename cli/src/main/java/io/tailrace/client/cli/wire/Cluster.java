@@ -5,15 +5,19 @@ import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -34,6 +38,12 @@ public final class Cluster implements AutoCloseable {
 
     private final Map<Integer, Address> nodes = new TreeMap<>();
 
+    /** The ids of all nodes that a response has ever listed. */
+    private final Set<Integer> everListed = new TreeSet<>();
+
+    /** True once a node was fenced. A bootstrap address may lead to that node, so the listed nodes then come first. */
+    private boolean hasLostNode;
+
     /** @param bootstrap some brokers, from which the others are discovered */
     public Cluster(List<Address> bootstrap, Security security) {
         this.bootstrap = bootstrap;
@@ -41,11 +51,11 @@ public final class Cluster implements AutoCloseable {
     }
 
     /**
-     * Sends a request to the first bootstrap broker that responds. Brokers forward requests that only the controller
-     * can serve.
+     * Sends a request to the first bootstrap broker that responds, or else to another known node. Brokers forward
+     * requests that only the controller can serve.
      */
     public <R extends ApiMessage> R any(ApiMessage request, R answer) {
-        List<Address> untried = new ArrayList<>(bootstrap);
+        List<Address> untried = addresses();
         CommandException first = null;
         while (!untried.isEmpty()) {
             Address address;
@@ -58,10 +68,38 @@ public final class Cluster implements AutoCloseable {
                 return ask(address, request, answer);
             } catch (CommandException error) {
                 first = first == null ? error : first;
-                untried.remove(address);
+                untried.removeIf(it -> isSame(it, address) || !error.isRetriable() && !contains(bootstrap, it));
+                if (error.isNodeFenced()) {
+                    untried.sort(Comparator.comparing(it -> !contains(nodes.values(), it)));
+                }
             }
         }
         throw first == null ? new CommandException("no broker is named") : first;
+    }
+
+    /** Returns the bootstrap addresses and those of the nodes, in the order in which they are tried. */
+    private List<Address> addresses() {
+        List<Address> all = new ArrayList<>(hasLostNode ? nodes.values() : bootstrap);
+        for (Address address : hasLostNode ? bootstrap : nodes.values()) {
+            if (!contains(all, address)) {
+                all.add(address);
+            }
+        }
+        return all;
+    }
+
+    private static boolean contains(Collection<Address> addresses, Address wanted) {
+        for (Address address : addresses) {
+            if (isSame(address, wanted)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Avoids a record's equals(), whose first call is as slow as that of hashCode(). */
+    private static boolean isSame(Address one, Address other) {
+        return one.port() == other.port() && one.host().equals(other.host());
     }
 
     /** Returns one of the brokers to which a connection is open. If there is none, it connects to the first that responds. */
@@ -89,6 +127,9 @@ public final class Cluster implements AutoCloseable {
         try {
             return ask(address, request, answer);
         } catch (CommandException error) {
+            if (error.isNodeFenced()) {
+                throw error;
+            }
             // An unreachable node is a retriable failure, because another node may take over its partitions or groups.
             boolean isGone =
                     error.getCause() instanceof ConnectException || error.getCause() instanceof SocketTimeoutException;
@@ -154,9 +195,14 @@ public final class Cluster implements AutoCloseable {
         MetadataResponseData answer = any(
                 new MetadataRequestData().setTopics(asked).setAllowAutoTopicCreation(create),
                 new MetadataResponseData());
-        nodes.clear();
-        answer.brokers().forEach(node -> nodes.put(node.nodeId(), new Address(node.host(), node.port())));
+        list(NodeWatch.nodesOf(answer));
         return answer;
+    }
+
+    private void list(Map<Integer, Address> listed) {
+        nodes.clear();
+        nodes.putAll(listed);
+        everListed.addAll(listed.keySet());
     }
 
     /** Returns the ids of all nodes, ascending. */
@@ -175,14 +221,47 @@ public final class Cluster implements AutoCloseable {
     }
 
     private <R extends ApiMessage> R ask(Address address, ApiMessage request, R answer) {
-        Link link = links.get(address.toString());
-        if (link == null || link.isClosed()) {
-            link = Link.open(address, security);
-            links.put(address.toString(), link);
+        try {
+            return ask(watch(address, request), request, answer);
+        } catch (NodeFenced fenced) {
+            hasLostNode = true;
+            list(fenced.listed());
+            links.values().stream()
+                    .filter(link -> !contains(nodes.values(), link.address()))
+                    .forEach(Link::close);
+            throw new CommandException(fenced.getMessage() + "; tailrace nodes shows its state", fenced, true);
         }
+    }
+
+    private NodeWatch watch(Address address, ApiMessage request) {
+        List<Address> others = new ArrayList<>(nodes.values());
+        others.addAll(bootstrap.stream().filter(it -> !contains(nodes.values(), it)).toList());
+        others.removeIf(it -> isSame(it, address));
+        if (contains(nodes.values(), address)) {
+            return new NodeWatch(address, others, security, listed -> !contains(listed.values(), address));
+        }
+        // An address that no node advertises, such as that of a load balancer, can lead to any node. So a missing node
+        // is only a suspicion, and only requests that are safe to repeat act on it.
+        boolean isRepeatable = request instanceof MetadataRequestData
+                || request instanceof FindCoordinatorRequestData
+                || request instanceof InitProducerIdRequestData;
+        Set<Integer> known = Set.copyOf(everListed);
+        return new NodeWatch(
+                address,
+                isRepeatable && known.size() > 1 ? others : List.of(),
+                security,
+                listed -> !contains(listed.values(), address) && !listed.keySet().containsAll(known));
+    }
+
+    private <R extends ApiMessage> R ask(NodeWatch watch, ApiMessage request, R answer) {
+        Address address = watch.awaited();
+        Link known = links.get(address.toString());
+        Link link =
+                known == null || known.isClosed() ? watch.await(() -> Link.open(address, security), Link::close) : known;
+        links.put(address.toString(), link);
         boolean isNew = !link.isUsed();
         try {
-            return link.ask(request, answer);
+            return watch.await(() -> link.ask(request, answer), late -> {});
         } catch (ConnectionLost lost) {
             throw isNew && security.login().isEmpty()
                     ? new CommandException(

@@ -54,6 +54,11 @@ public final class CommandException extends RuntimeException {
         return isRetriable;
     }
 
+    /** Returns true if the request's node went silent, and the cluster has fenced it. */
+    boolean isNodeFenced() {
+        return getCause() instanceof NodeFenced;
+    }
+
     /** Returns what the user can do about an error, after a space, or an empty text. */
     public static String nextStep(Errors error) {
         return switch (error) {

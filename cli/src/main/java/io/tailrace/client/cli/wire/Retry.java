@@ -24,11 +24,42 @@ public final class Retry {
     }
 
     public static <T> T with(long limitMs, Supplier<T> attempt) {
-        long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(limitMs);
+        return with(limitMs, true, attempt);
+    }
+
+    /** Like {@link #with(Supplier)}, for attempts that all ask the same node. They end when that node is fenced. */
+    public static <T> T onOneNode(Supplier<T> attempt) {
+        return with(TIMEOUT_MS, false, attempt);
+    }
+
+    /** Runs work that changes nothing, and runs it once more if a node that it asks is fenced meanwhile. */
+    public static <T> T afterFailover(Supplier<T> work) {
+        try {
+            return work.get();
+        } catch (CommandException error) {
+            if (!error.isNodeFenced()) {
+                throw error;
+            }
+            return work.get();
+        }
+    }
+
+    private static <T> T with(long limitMs, boolean followsFailover, Supplier<T> attempt) {
+        long limitNs = TimeUnit.MILLISECONDS.toNanos(limitMs);
+        long deadlineNs = System.nanoTime() + limitNs;
+        boolean hasFailedOver = false;
         for (long pauseMs = INITIAL_BACKOFF_MS; ; pauseMs = Math.min(MAX_BACKOFF_MS, 2 * pauseMs)) {
             try {
                 return attempt.get();
             } catch (CommandException error) {
+                if (error.isNodeFenced() && !followsFailover) {
+                    throw error;
+                }
+                if (error.isNodeFenced() && !hasFailedOver) {
+                    // The election begins only now, and the cluster may have taken long to notice the silence.
+                    hasFailedOver = true;
+                    deadlineNs = System.nanoTime() + limitNs;
+                }
                 if (!error.isRetriable() || System.nanoTime() > deadlineNs) {
                     throw error;
                 }
