@@ -13,6 +13,7 @@ import io.tailrace.broker.net.RelayHeader;
 import io.tailrace.broker.net.RelayNetwork;
 import io.tailrace.broker.net.Routing;
 import io.tailrace.broker.peer.PeerVerticle;
+import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.SharedAddress;
 import io.vertx.core.Future;
@@ -114,6 +115,12 @@ final class NodeRelays implements RelayNetwork {
     @Override
     public boolean isRegistered(int id) {
         return metadata.image().brokers().containsKey(id);
+    }
+
+    @Override
+    public boolean isFenced(int id) {
+        BrokerImage node = metadata.image().brokers().get(id);
+        return node == null || node.fenced();
     }
 
     @Override

@@ -119,9 +119,16 @@ final class Relay {
         bytes.forEach(it -> inbound.forward(it, client, stream));
     }
 
-    /** Returns the reason if a timeout has expired. The target enforces the others, and the relay follows when it closes. */
+    /**
+     * Returns the reason if the target is fenced, or a timeout has expired. The target enforces the other timeouts, and
+     * the relay follows when it closes.
+     */
     @Nullable
     String expired(long nowMs, ConnectionLimits rules) {
+        if (network.isFenced(nodeId)) {
+            // A silent target closes nothing, so its client would wait for its own request timeout.
+            return "node " + nodeId + " is fenced";
+        }
         if (target == null) {
             return nowMs - startedMs > rules.authenticationMs() ? "node " + nodeId + " does not respond in time" : null;
         }

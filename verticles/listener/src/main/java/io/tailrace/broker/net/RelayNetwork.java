@@ -15,6 +15,9 @@ public interface RelayNetwork {
     /** Returns true if the cluster has this node. */
     boolean isRegistered(int nodeId);
 
+    /** Returns true if the cluster has fenced or removed this node. */
+    boolean isFenced(int nodeId);
+
     /** Returns true for the event loop of the cluster port, which relayed traffic avoids. */
     boolean isClusterLoop(EventLoop loop);
 

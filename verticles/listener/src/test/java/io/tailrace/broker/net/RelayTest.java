@@ -64,6 +64,7 @@ final class RelayTest {
 
     private volatile EventLoop clusterLoop;
     private volatile boolean targetHangs;
+    private volatile boolean targetIsFenced;
     private NetServer clusterPort;
     private KafkaListener relay;
     private KafkaListener target;
@@ -162,6 +163,18 @@ final class RelayTest {
     }
 
     @Test
+    void closesClientsWhoseTargetIsFencedAndRelaysAgainWhenItReturns() throws Exception {
+        try (RawClient client = connectAndGreet()) {
+            targetIsFenced = true;
+            assertThat(client.isHungUpOn()).isTrue();
+        }
+        assertAllReleased();
+        targetIsFenced = false;
+        connectAndGreet().close();
+        assertAllReleased();
+    }
+
+    @Test
     void closesClientsWhoseTargetHangsOrIsDown() throws Exception {
         targetHangs = true;
         try (RawClient client = connect()) {
@@ -248,6 +261,11 @@ final class RelayTest {
         @Override
         public boolean isRegistered(int id) {
             return true;
+        }
+
+        @Override
+        public boolean isFenced(int id) {
+            return targetIsFenced;
         }
 
         @Override
