@@ -54,7 +54,11 @@ public final class AwaitedNodes {
      * @param result completed with the response, or failed before it
      */
     public <T> Future<T> await(int nodeId, Future<T> response, Promise<T> result) {
-        BrokerImage node = metadata.image().brokers().get(nodeId);
+        return await(nodeId, metadata.image().brokers().get(nodeId), response, result);
+    }
+
+    /** @param node the node as it was before the request was sent, or null if it was not registered */
+    <T> Future<T> await(int nodeId, @Nullable BrokerImage node, Future<T> response, Promise<T> result) {
         if (node == null || node.fenced()) {
             return response; // the node may have just joined: wait for its response or the timeout
         }

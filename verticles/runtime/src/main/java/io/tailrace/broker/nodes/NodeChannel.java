@@ -5,6 +5,7 @@ import io.tailrace.broker.bus.NodeBus;
 import io.tailrace.broker.bus.Receivers;
 import io.tailrace.broker.bus.RecordCodec;
 import io.tailrace.broker.bus.RecordWire;
+import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.vertx.core.Future;
@@ -36,6 +37,9 @@ public final class NodeChannel<Q, R> {
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeChannel.class);
 
+    /** The max wait for a node that is fenced already. It is probably silent, but it may have just started. */
+    private static final long FENCED_TIMEOUT_MS = 1_000;
+
     /** @param codec the name of the event bus codec, or null if messages travel as plain buffers */
     private record Format<T>(Class<T> type, @Nullable String codec) {
 
@@ -59,6 +63,7 @@ public final class NodeChannel<Q, R> {
 
     private final VertxInternal vertx;
     private final NodeBus bus;
+    private final MetadataView metadata;
     private final AwaitedNodes awaited;
     private final IntFunction<String> addresses;
     private final Format<Q> requests;
@@ -72,6 +77,7 @@ public final class NodeChannel<Q, R> {
             Format<R> responses) {
         this.vertx = (VertxInternal) vertx;
         this.bus = new NodeBus(vertx);
+        this.metadata = metadata;
         this.awaited = new AwaitedNodes(metadata);
         this.addresses = addresses;
         this.requests = requests;
@@ -93,8 +99,19 @@ public final class NodeChannel<Q, R> {
                 vertx, metadata, addresses, new Format<>(requests, null), new Format<>(responses, null));
     }
 
-    /** Fails with {@link ReplyException} on a timeout, without a receiver, or if the node is fenced or restarts. */
+    /**
+     * Fails with {@link ReplyException} on a timeout, without a receiver, or if the node is fenced or restarts. A node
+     * that is fenced already has only a second to respond.
+     */
     public Future<R> ask(int nodeId, Q request, long timeoutMs) {
+        BrokerImage node = metadata.image().brokers().get(nodeId);
+        boolean isFenced = node != null && node.fenced();
+        long limitMs = isFenced ? Math.min(timeoutMs, FENCED_TIMEOUT_MS) : timeoutMs;
+        return awaited.await(nodeId, node, send(nodeId, request, limitMs), promise());
+    }
+
+    /** Like {@link #ask}, but a node that is fenced already has the whole timeout, as it needs during its recovery. */
+    public Future<R> askEvenIfFenced(int nodeId, Q request, long timeoutMs) {
         return awaited.await(nodeId, send(nodeId, request, timeoutMs), promise());
     }
 

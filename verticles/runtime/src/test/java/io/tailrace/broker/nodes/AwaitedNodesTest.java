@@ -24,7 +24,7 @@ class AwaitedNodesTest {
     private final AwaitedNodes awaited = new AwaitedNodes(images);
     private final Promise<String> answer = Promise.promise();
 
-    private static final class Images implements MetadataView {
+    static final class Images implements MetadataView {
 
         private final List<Consumer<ClusterImage>> listeners = new ArrayList<>();
         private ClusterImage image = ClusterImage.empty("c");
@@ -59,7 +59,7 @@ class AwaitedNodesTest {
         }
     }
 
-    private static BrokerImage node(long epoch, boolean fenced, boolean leaving) {
+    static BrokerImage node(long epoch, boolean fenced, boolean leaving) {
         return new BrokerImage(NODE, epoch, Uuid.ZERO_UUID, List.of(), Optional.empty(), fenced, leaving);
     }
 

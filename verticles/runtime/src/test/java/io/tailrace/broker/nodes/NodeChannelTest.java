@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.nodes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.eventbus.ReplyException;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+final class NodeChannelTest {
+
+    private static final long HOUR_MS = 3_600_000;
+
+    private final Vertx vertx = Vertx.vertx();
+
+    @AfterEach
+    void stop() {
+        vertx.close().await();
+    }
+
+    @Test
+    void aNodeThatIsFencedAlreadyGetsItsWholeTimeoutOnlyOnRequest() throws Exception {
+        AwaitedNodesTest.Images images = new AwaitedNodesTest.Images();
+        images.show(AwaitedNodesTest.node(7, true, false));
+        NodeChannel<NodeCall, NodeCall> channel =
+                NodeChannel.withCodec(vertx, images, node -> "node " + node, NodeCall.class, "calls");
+        Promise<NodeCall> response = Promise.promise();
+        channel.serve(2, call -> response.future()).completion().await();
+
+        Future<NodeCall> patient = channel.askEvenIfFenced(2, new NodeCall.Describe(), HOUR_MS);
+        assertThatThrownBy(
+                        () -> channel.ask(2, new NodeCall.Describe(), HOUR_MS).await(60, TimeUnit.SECONDS))
+                .isInstanceOf(ReplyException.class);
+
+        response.complete(new NodeCall.Failed("late"));
+        assertThat(patient.await(60, TimeUnit.SECONDS)).isEqualTo(new NodeCall.Failed("late"));
+    }
+}
