@@ -12,6 +12,27 @@ const OPEN_MS = 10_000;
 /** A connection ends when a ping has had no response for so long. The time since the last message says nothing: browsers run timers of hidden pages once a minute. */
 const ANSWER_MS = 35_000;
 
+/** How often the client checks whether a ping is due or overdue. */
+const CHECK_MS = 500;
+
+/** In a cluster, a visible page pings its node after this time without a message. */
+const QUIET_MS = 5_000;
+
+/** A message that the client expects is overdue after this time. That only causes a ping or a question to another node, and ends nothing. */
+const OVERDUE_MS = 1_000;
+
+/** After messages have arrived for so long without a gap of OVERDUE_MS, the client expects the next one. */
+const STEADY_MS = 3_000;
+
+/** How long a node that may be silent is tried alone. */
+const HEAD_START_MS = 2_000;
+
+/** The upload rate of a slow link, which extends the head start of a request with a body. */
+const SLOW_BYTES_PER_MS = 10;
+
+/** After a failover, this many connection attempts have a short timeout, as a load balancer may still choose the silent node. */
+const QUICK_ATTEMPTS = 2;
+
 // Fallbacks for runtimes without `using`, which never look these symbols up.
 /** @type {typeof Symbol.dispose} */
 const DISPOSE = /** @type {any} */ (Symbol.dispose ?? Symbol.for('Symbol.dispose'));
@@ -50,6 +71,9 @@ const VERSION_HEADER = 'stream-next-offset';
 
 /** The header in which the broker names the end user who wrote a record. */
 const SENDER_HEADER = 'tailrace.sender';
+
+/** The header of a durable stream's records. Those that only create or close the stream have an empty value. */
+const STREAM_HEADER = 'tailrace.stream';
 
 /**
  * Rounds without a WebSocket after which the client tries the HTTP fallback; one round if it never had a WebSocket. With unacknowledged
@@ -160,6 +184,99 @@ function shuffled(list) {
   return list.map((it) => ({ it, at: Math.random() })).sort((a, b) => a.at - b.at).map(({ it }) => it);
 }
 
+/**
+ * Resolves to the first response, with its URL. The next URL is tried as soon as an attempt fails, or has had its head start. The request must be safe to
+ * repeat.
+ */
+function firstResponse(urls, headStartMs, attempt) {
+  return new Promise((resolve, reject) => {
+    const untried = [...urls];
+    let running = 0;
+    let isDone = false;
+    let timer;
+    const next = () => {
+      clearTimeout(timer);
+      const url = untried.shift();
+      if (untried.length > 0) timer = setTimeout(next, headStartMs);
+      running++;
+      attempt(url).then((response) => {
+        if (isDone) return void response.body?.cancel().catch(() => {}); // nobody reads it
+        isDone = true;
+        clearTimeout(timer);
+        resolve({ url, response });
+      }, (failure) => {
+        running--;
+        if (isDone) return;
+        if (untried.length > 0) next();
+        else if (running === 0) reject(failure);
+      });
+    };
+    next();
+  });
+}
+
+/**
+ * Asks other nodes whether the cluster has fenced a silent node. Silence alone proves nothing, as the link may be slow or the page throttled.
+ *
+ * It has one connection at a time. That may lead to the silent node too, or to one with old metadata, so it is replaced at growing intervals.
+ */
+class NodeWatch {
+  #node;
+  #urls;
+  #WebSocket;
+  #onFenced;
+  #socket;
+  #sockets = 0;
+  #replaceAt = -Infinity;
+  #isWaiting = false;
+  #token;
+
+  /** `onFenced` gets the URL that has responded, and the time that its first response took. */
+  constructor(node, urls, WebSocket, onFenced) {
+    this.#node = node;
+    this.#urls = urls;
+    this.#WebSocket = WebSocket;
+    this.#onFenced = onFenced;
+  }
+
+  poll(token) {
+    this.#token = token;
+    if (performance.now() >= this.#replaceAt) this.#connect();
+    else if (!this.#isWaiting) this.#ask();
+  }
+
+  close() {
+    const socket = this.#socket;
+    this.#socket = undefined;
+    socket?.close(1000);
+  }
+
+  #connect() {
+    this.close();
+    const begin = performance.now();
+    const url = this.#urls[this.#sockets % this.#urls.length];
+    this.#replaceAt = begin + Math.min(MAX_BACKOFF_MS, HEAD_START_MS * 2 ** this.#sockets++);
+    this.#isWaiting = true;
+    const socket = (this.#socket = new this.#WebSocket(url, 'tailrace.v1.json'));
+    let tookMs;
+    socket.onopen = () => this.#socket === socket && this.#ask();
+    socket.onmessage = (message) => {
+      const { type, liveNodes } = JSON.parse(message.data);
+      if (this.#socket !== socket || type !== 'welcome') return;
+      this.#isWaiting = false;
+      tookMs ??= performance.now() - begin;
+      if (liveNodes && !liveNodes.includes(this.#node)) this.#onFenced(url, tookMs);
+    };
+    socket.onerror = socket.onclose = () => this.#socket === socket && (this.#isWaiting = true); // until it is replaced
+  }
+
+  /** The "hello" names no session, which would move to this connection. */
+  #ask() {
+    this.#isWaiting = true;
+    this.#socket.send(JSON.stringify({ type: 'hello', token: this.#token }));
+  }
+}
+
 class Tailrace {
   /** The addresses that the application gave. */
   #given;
@@ -175,6 +292,17 @@ class Tailrace {
   #nextId = 1;
   /** When the oldest ping without a response was sent. */
   #pinged;
+  #lastPing = 0;
+  #lastMessage = 0;
+  /** Since when messages have arrived without a gap. */
+  #steadySince = 0;
+  /** The id of the connection's node, if other nodes can be asked about it. */
+  #node;
+  #watch;
+  /** The timeouts of the next connection attempts, where they differ from OPEN_MS. */
+  #openTimeouts = [];
+  /** The address that has responded to the last HTTP request. */
+  #httpUrl;
   #limits;
   /** What this node can do beyond the first release. */
   #features = [];
@@ -354,15 +482,17 @@ class Tailrace {
     if (token && /[^ -~]/.test(String(token).trim())) return new Response('the token has characters that no token has; it may be an error page', { status: 401 });
     const headers = { ...further, ...(token && { authorization: `Bearer ${token}` }), ...(body && { 'content-type': 'application/json' }) };
     const request = { method: body ? 'POST' : 'GET', headers, body };
-    let reason;
-    for (const url of new Set([this.#here(), ...this.#urls])) {
-      try {
-        return await fetch(new URL(path, url.replace(/^ws/, 'http')), { ...request, cache: 'no-store', signal: AbortSignal.timeout(REQUEST_MS) });
-      } catch (failure) {
-        reason = failure.message;
-      }
+    const urls = new Set([this.#httpUrl ?? this.#here(), ...this.#urls]);
+    const attempt = async (url) => fetch(new URL(path, url.replace(/^ws/, 'http')), { ...request, cache: 'no-store', signal: AbortSignal.timeout(REQUEST_MS) });
+    // A search is slow on a healthy node too, and too costly to run twice.
+    const headStartMs = /^topics\/[^/]+\/search$/.test(path) ? REQUEST_MS : HEAD_START_MS + (body?.length ?? 0) / SLOW_BYTES_PER_MS;
+    try {
+      const { url, response } = await firstResponse(urls, headStartMs, attempt);
+      this.#httpUrl = response.status < 500 ? url : undefined;
+      return response;
+    } catch (failure) {
+      throw new TailraceError('unavailable', true, `no node responded: ${failure.message}`);
     }
-    throw new TailraceError('unavailable', true, `no node responded: ${reason}`);
   }
 
   /** Returns a topic's records for `for await`. Taking records grants credit for more, so the server sends no faster than the application reads. */
@@ -471,6 +601,7 @@ class Tailrace {
     clearTimeout(this.#renewal);
     for (const sub of [...this.#subs.values()]) sub.return();
     this.#failPubs(() => true, closed());
+    this.#endWatch();
     this.#socket?.close(1000);
   }
 
@@ -542,7 +673,7 @@ class Tailrace {
     this.#socket = socket;
     this.#pinged = undefined;
     let trouble;
-    let late = setTimeout(() => this.#abandon(socket), OPEN_MS);
+    let late = setTimeout(() => this.#abandon(socket), this.#openTimeouts.shift() ?? OPEN_MS);
     socket.onopen = () => {
       clearTimeout(late);
       if (this.#socket !== socket) return;
@@ -558,7 +689,11 @@ class Tailrace {
     };
     socket.onmessage = (message) => {
       if (this.#socket !== socket) return;
+      const now = performance.now();
+      if (now - this.#lastMessage >= OVERDUE_MS) this.#steadySince = now;
+      this.#lastMessage = now;
       this.#pinged = undefined;
+      this.#endWatch();
       this.#on(JSON.parse(message.data));
     };
     socket.onclose = ({ code }) => {
@@ -570,14 +705,45 @@ class Tailrace {
     // Browsers do not say why; Node does.
     socket.onerror = (event) => (trouble = event?.message);
     clearInterval(this.#pinger);
-    this.#pinger = setInterval(() => {
-      if (this.#pinged !== undefined && performance.now() - this.#pinged > ANSWER_MS) {
-        this.#abandon(socket);
-      } else if (this.#open && this.#pinged === undefined) {
-        this.#pinged = performance.now();
-        this.#send({ type: 'ping' });
-      }
-    }, PING_MS);
+    this.#lastPing = performance.now();
+    this.#pinger = setInterval(() => this.#checkConnection(socket), CHECK_MS);
+  }
+
+  #checkConnection(socket) {
+    const now = performance.now();
+    const quietMs = now - this.#lastMessage;
+    if (this.#pinged === undefined) {
+      if (!this.#open || (now - this.#lastPing < PING_MS && quietMs < this.#maxQuietMs())) return;
+      this.#pinged = this.#lastPing = now;
+      this.#send({ type: 'ping' });
+    } else if (now - this.#pinged > ANSWER_MS && quietMs > PING_MS + ANSWER_MS) {
+      this.#abandon(socket); // an early ping does not shorten the time that a large message has on a slow link
+    } else if (this.#open && !this.#closed && this.#node !== undefined && now - this.#pinged >= OVERDUE_MS) {
+      (this.#watch ??= this.#newWatch(socket)).poll(this.#acceptedToken);
+    }
+  }
+
+  /** Returns the time without a message after which the client pings early. Pings cost battery and the server's CPU, so idle pages send few. */
+  #maxQuietMs() {
+    if (this.#node === undefined) return Infinity;
+    if (this.#pubs.size > 0 || this.#lastMessage - this.#steadySince >= STEADY_MS) return OVERDUE_MS;
+    return globalThis.document?.hidden ? Infinity : QUIET_MS;
+  }
+
+  /** The current address comes last. It is worth a try, as it may be that of a load balancer. */
+  #newWatch(socket) {
+    const here = this.#here();
+    return new NodeWatch(this.#node, [...this.#urls.filter((it) => it !== here), here], this.#WebSocket, (url, tookMs) => {
+      this.#openTimeouts = Array(QUICK_ATTEMPTS).fill(Math.min(OPEN_MS, HEAD_START_MS + 2 * tookMs));
+      this.#turn = this.#urls.indexOf(url) + this.#urls.length - 1; // the next turn is that of `url`
+      this.#httpUrl = url;
+      this.#abandon(socket);
+    });
+  }
+
+  #endWatch() {
+    this.#watch?.close();
+    this.#watch = undefined;
   }
 
   #here() {
@@ -714,6 +880,7 @@ class Tailrace {
     this.#socket = null;
     this.#open = false;
     clearInterval(this.#pinger);
+    this.#endWatch();
     const error = why ?? this.#refusal ?? new TailraceError('not-authorized', false, 'this page is not admitted: see http.allowed.origins');
     this.#tokenRetries = 0;
     this.#greeted(error);
@@ -728,6 +895,7 @@ class Tailrace {
     this.#socket = null;
     this.#open = false;
     clearInterval(this.#pinger);
+    this.#endWatch();
     this.#failPubs((pub) => !pub.text, new TailraceError('unavailable', true, 'the connection broke before the answer'));
     this.#greeted();
     this.#setState(this.#busy() ? 'reconnecting' : 'idle');
@@ -776,6 +944,8 @@ class Tailrace {
         this.#open = true;
         this.#setState('connected');
         this.#attempt = 0;
+        this.#openTimeouts = [];
+        this.#node = frame.liveNodes?.some((it) => it !== frame.node) ? frame.node : undefined;
         this.#limits = frame.limits;
         this.#features = frame.features ?? [];
         this.#learn(frame.nodes ?? []);
@@ -864,6 +1034,7 @@ class Received {
 
   /** Parsed when a program asks for it, so that a value without JSON ends no subscription. */
   get json() {
+    if (this.value?.length === 0 && this.headers.some(([name]) => name === STREAM_HEADER)) return undefined;
     if (this.#json === undefined) this.#json = this.#parse('value');
     return this.#json;
   }

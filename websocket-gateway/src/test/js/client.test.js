@@ -56,6 +56,16 @@ test('a value is parsed when a program asks for it', async () => {
   client.close();
 });
 
+test('the record that creates a durable stream has no json, and reading it does not throw', async () => {
+  const records = [{ offset: 0, timestamp: 1, key: 'a', value: '', headers: [['tailrace.stream', '']] }, { offset: 1, timestamp: 1, key: 'a', value: '' }];
+  const { client } = serverThat((frame) => frame.type === 'sub' && { type: 'data', id: frame.id, partition: 0, token: 't', bytes: 2, records });
+  const orders = client.subscribe('orders');
+  assert.equal((await orders.next()).value.json, undefined);
+  const { value: empty } = await orders.next();
+  assert.throws(() => empty.json, /not JSON/);
+  client.close();
+});
+
 test('the last records are asked for once; after a break the client goes on where it was', async (t) => {
   t.mock.method(Math, 'random', () => 0);
   const froms = [];

@@ -20,6 +20,7 @@ public sealed interface ServerFrame {
      * @param expiresMs the time at which the connection ends unless the client sends a new token; empty if it uses no
      *     token
      * @param nodes addresses of other nodes, which the client can try when this node is down
+     * @param liveNodes the ids of the nodes that are not fenced, by which a client checks on a node that is silent
      * @param features the names of the protocol's optional features that this node supports
      */
     record Welcome(
@@ -29,6 +30,7 @@ public sealed interface ServerFrame {
             Optional<Boolean> resumed,
             Optional<Long> expiresMs,
             List<String> nodes,
+            List<Integer> liveNodes,
             List<String> features)
             implements ServerFrame {
 
@@ -41,8 +43,9 @@ public sealed interface ServerFrame {
                 Limits limits,
                 Optional<Boolean> resumed,
                 Optional<Long> expiresMs,
-                List<String> nodes) {
-            this(connection, node, limits, resumed, expiresMs, nodes, FEATURES);
+                List<String> nodes,
+                List<Integer> liveNodes) {
+            this(connection, node, limits, resumed, expiresMs, nodes, liveNodes, FEATURES);
         }
     }
 

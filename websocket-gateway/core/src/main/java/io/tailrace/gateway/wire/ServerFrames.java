@@ -44,6 +44,9 @@ public final class ServerFrames {
                 if (!it.nodes().isEmpty()) {
                     welcome.put("nodes", new JsonArray(it.nodes()));
                 }
+                if (!it.liveNodes().isEmpty()) {
+                    welcome.put("liveNodes", new JsonArray(it.liveNodes()));
+                }
                 yield welcome.put("features", new JsonArray(it.features()));
             }
             case ServerFrame.Advanced it ->

@@ -40,6 +40,15 @@ record OtherNodes(int nodeId, MetadataView metadata) {
                 .toList();
     }
 
+    /** Returns the ids of all nodes that are not fenced. Unlike addresses, they are also valid behind a proxy. */
+    static List<Integer> liveIds(MetadataView metadata) {
+        return metadata.image().brokers().values().stream()
+                .filter(node -> !node.fenced())
+                .map(BrokerImage::id)
+                .sorted()
+                .toList();
+    }
+
     private static Optional<Endpoint> endpoint(BrokerImage node) {
         return node.endpoints().stream()
                 .filter(it -> it.listener().equals(LISTENER)

@@ -408,7 +408,8 @@ final class WebSocketSession implements Pulsed, Connection, FrameSocket.Listener
                 shared.limits(),
                 entered.map(PublishSessions.Entered::resumed),
                 visitor.untilMs() == Visitor.FOREVER ? Optional.empty() : Optional.of(visitor.untilMs()),
-                otherNodes));
+                otherNodes,
+                OtherNodes.liveIds(shared.topics().metadata())));
         // The list is no longer needed; release it, so that idle connections take little memory.
         otherNodes = List.of();
         entered.ifPresent(it -> {
