@@ -227,8 +227,8 @@ public final class Cluster implements AutoCloseable {
             hasLostNode = true;
             list(fenced.listed());
             links.values().stream()
-                    .filter(link -> !contains(nodes.values(), link.address()))
-                    .forEach(Link::close);
+                    .filter(link -> !contains(nodes.values(), link.address()) || isSame(link.address(), address))
+                    .forEach(Link::abort);
             throw new CommandException(fenced.getMessage() + "; tailrace nodes shows its state", fenced, true);
         }
     }
@@ -237,8 +237,11 @@ public final class Cluster implements AutoCloseable {
         List<Address> others = new ArrayList<>(nodes.values());
         others.addAll(bootstrap.stream().filter(it -> !contains(nodes.values(), it)).toList());
         others.removeIf(it -> isSame(it, address));
-        if (contains(nodes.values(), address)) {
-            return new NodeWatch(address, others, security, listed -> !contains(listed.values(), address));
+        for (Map.Entry<Integer, Address> node : nodes.entrySet()) {
+            if (isSame(node.getValue(), address)) {
+                int id = node.getKey();
+                return new NodeWatch(address, others, security, listed -> !listed.containsKey(id));
+            }
         }
         // An address that no node advertises, such as that of a load balancer, can lead to any node. So a missing node
         // is only a suspicion, and only requests that are safe to repeat act on it.

@@ -203,6 +203,16 @@ final class Link implements AutoCloseable {
         return KafkaFrames.decode(ByteBuffer.wrap(bytes), version, headerVersion, answer);
     }
 
+    /** Closes the connection while another thread may be blocked in a write, for which a TLS socket would wait. */
+    void abort() {
+        try {
+            socket.setSoLinger(true, 0);
+        } catch (IOException alreadyClosed) {
+            // Closing it again does no harm.
+        }
+        close();
+    }
+
     @Override
     public void close() {
         close(socket);

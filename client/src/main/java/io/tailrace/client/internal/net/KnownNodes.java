@@ -18,7 +18,10 @@ final class KnownNodes {
     /** The last address of each node that a response has ever named. */
     private final Map<Integer, SocketAddress> addresses = new TreeMap<>();
 
-    private final Map<Integer, SocketAddress> listed = new HashMap<>();
+    /** The node of each address that a response has ever named. A node may name another address to each listener. */
+    private final Map<SocketAddress, Integer> ids = new HashMap<>();
+
+    private Set<Integer> listed = Set.of();
 
     KnownNodes(List<SocketAddress> bootstrap) {
         this.bootstrap = bootstrap;
@@ -28,14 +31,15 @@ final class KnownNodes {
     void list(Map<Integer, SocketAddress> nodes) {
         if (!nodes.isEmpty()) { // a broker that is starting may list none
             addresses.putAll(nodes);
-            listed.clear();
-            listed.putAll(nodes);
+            nodes.forEach((id, address) -> ids.put(address, id));
+            listed = Set.copyOf(nodes.keySet());
         }
     }
 
     /** Takes a node that another response has named, such as a coordinator. */
     void add(int id, SocketAddress address) {
         addresses.putIfAbsent(id, address);
+        ids.put(address, id);
     }
 
     @Nullable
@@ -55,7 +59,8 @@ final class KnownNodes {
     }
 
     boolean isListed(SocketAddress address) {
-        return listed.containsValue(address);
+        Integer id = ids.get(address);
+        return id != null && listed.contains(id);
     }
 
     /**
@@ -63,18 +68,12 @@ final class KnownNodes {
      * advertises, such as that of a load balancer, can lead to any node, so it counts while any node is missing.
      */
     boolean isUnlisted(SocketAddress address) {
-        Set<Integer> present = listed.keySet();
-        return !present.isEmpty()
-                && !isListed(address)
-                && (!bootstrap.contains(address) || !present.containsAll(addresses.keySet()));
+        return !listed.isEmpty() && !isListed(address) && !listed.containsAll(addresses.keySet());
     }
 
     /** Returns a name for messages, such as "node 2 at broker2:9092". */
     String name(SocketAddress address) {
-        return addresses.entrySet().stream()
-                .filter(node -> node.getValue().equals(address))
-                .findFirst()
-                .map(node -> "node " + node.getKey() + " at " + address)
-                .orElseGet(() -> "the broker at " + address);
+        Integer id = ids.get(address);
+        return (id == null ? "the broker" : "node " + id) + " at " + address;
     }
 }
