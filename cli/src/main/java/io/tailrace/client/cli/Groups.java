@@ -101,8 +101,8 @@ final class Groups {
         rows.sort(Comparator.comparing(Row::behind).reversed().thenComparing(row -> row.group()
                 .name()));
         Table table = new Table("GROUP", "STATE", "MEMBERS", "BEHIND");
-        rows.forEach(row -> table.row(
-                row.group().name(), row.group().state(), row.group().members(), row.behind()));
+        rows.forEach(row ->
+                table.row(row.group().name(), row.group().state(), row.group().members(), row.behind()));
         return CommandOutput.print(call, table);
     }
 
@@ -202,9 +202,8 @@ final class Groups {
         int node = cluster.coordinator(name);
         boolean isShared = ShareGroups.isShareGroup(found(cluster, node, name));
         Map<TopicPartition, String> owners = known(cluster, name).owners();
-        Map<TopicPartition, ShareGroups.Progress> progress = isShared
-                ? ShareGroups.progress(cluster, node, List.of(name)).getOrDefault(name, Map.of())
-                : Map.of();
+        Map<TopicPartition, ShareGroups.Progress> progress =
+                isShared ? ShareGroups.progress(cluster, node, List.of(name)).getOrDefault(name, Map.of()) : Map.of();
         Map<TopicPartition, Long> committed = new HashMap<>();
         if (isShared) {
             progress.forEach((partition, at) -> {

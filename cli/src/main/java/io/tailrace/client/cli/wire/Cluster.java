@@ -235,7 +235,8 @@ public final class Cluster implements AutoCloseable {
 
     private NodeWatch watch(Address address, ApiMessage request) {
         List<Address> others = new ArrayList<>(nodes.values());
-        others.addAll(bootstrap.stream().filter(it -> !contains(nodes.values(), it)).toList());
+        others.addAll(
+                bootstrap.stream().filter(it -> !contains(nodes.values(), it)).toList());
         others.removeIf(it -> isSame(it, address));
         for (Map.Entry<Integer, Address> node : nodes.entrySet()) {
             if (isSame(node.getValue(), address)) {
@@ -253,14 +254,16 @@ public final class Cluster implements AutoCloseable {
                 address,
                 isRepeatable && known.size() > 1 ? others : List.of(),
                 security,
-                listed -> !contains(listed.values(), address) && !listed.keySet().containsAll(known));
+                listed ->
+                        !contains(listed.values(), address) && !listed.keySet().containsAll(known));
     }
 
     private <R extends ApiMessage> R ask(NodeWatch watch, ApiMessage request, R answer) {
         Address address = watch.awaited();
         Link known = links.get(address.toString());
-        Link link =
-                known == null || known.isClosed() ? watch.await(() -> Link.open(address, security), Link::close) : known;
+        Link link = known == null || known.isClosed()
+                ? watch.await(() -> Link.open(address, security), Link::close)
+                : known;
         links.put(address.toString(), link);
         boolean isNew = !link.isUsed();
         try {

@@ -22,8 +22,7 @@ import org.apache.kafka.common.message.MetadataResponseData;
  * @param others the nodes to poll; with none, the work runs on the calling thread
  * @param isFenced takes the nodes that a response lists, and returns true if the awaited one is missing
  */
-record NodeWatch(
-        Address awaited, List<Address> others, Security security, Predicate<Map<Integer, Address>> isFenced) {
+record NodeWatch(Address awaited, List<Address> others, Security security, Predicate<Map<Integer, Address>> isFenced) {
 
     /** The time after which a response is overdue. It exceeds the 500 ms for which a fetch waits for records. */
     private static final long OVERDUE_MS = 750;

@@ -66,8 +66,8 @@ public final class GroupRequests {
 
     private Future<ListGroupsResponseData> groupsOf(int node) {
         return brokers.node(node, Connections.ASK)
-                .compose(connection ->
-                        connection.<ListGroupsResponseData>ask(new ListGroupsRequestData(), LIST_VERSION))
+                .compose(
+                        connection -> connection.<ListGroupsResponseData>ask(new ListGroupsRequestData(), LIST_VERSION))
                 .compose(response -> {
                     Throwable refusal = RequestRetries.refusal(response.errorCode(), null);
                     return refusal == null ? Future.succeededFuture(response) : Future.failedFuture(refusal);

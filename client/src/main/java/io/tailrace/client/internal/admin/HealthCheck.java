@@ -73,11 +73,9 @@ public final class HealthCheck {
     }
 
     private Future<Long> endOffset(TopicPartition partition) {
-        return check(
-                partition.toString(),
-                "no leader",
-                () -> brokers.leaderAddress(partition),
-                () -> new OffsetLookup(brokers).find(partition, Start.latest()));
+        return check(partition.toString(), "no leader", () -> brokers.leaderAddress(partition), () -> new OffsetLookup(
+                        brokers)
+                .find(partition, Start.latest()));
     }
 
     private Future<?> checkCoordinator(String group) {

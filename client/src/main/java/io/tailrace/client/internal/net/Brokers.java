@@ -95,7 +95,8 @@ public final class Brokers {
         this.attempts = new Retries(vertx);
         this.nodes = new KnownNodes(
                 options.bootstrapServers().stream().map(Brokers::address).toList());
-        this.watch = new NodeWatch(vertx, connections, nodes, polled -> askForNodes(polled).onSuccess(this::takeNodes), this::abandon);
+        this.watch = new NodeWatch(
+                vertx, connections, nodes, polled -> askForNodes(polled).onSuccess(this::takeNodes), this::abandon);
     }
 
     /**
@@ -141,7 +142,10 @@ public final class Brokers {
 
     /** Completes when the broker at this address has responded to a request. */
     public Future<Void> reach(SocketAddress address) {
-        return connections.to(address, Connections.ASK).compose(Brokers::askForNodes).mapEmpty();
+        return connections
+                .to(address, Connections.ASK)
+                .compose(Brokers::askForNodes)
+                .mapEmpty();
     }
 
     /** Returns the listed nodes from which a response is overdue. They may be silent, or only busy. */

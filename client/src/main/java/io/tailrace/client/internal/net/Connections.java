@@ -99,7 +99,8 @@ public final class Connections {
                     security,
                     key.to().toString(),
                     contact,
-                    internals.requestsTo(key.to(), options.clientId() + "-" + key.use().name()),
+                    internals.requestsTo(
+                            key.to(), options.clientId() + "-" + key.use().name()),
                     onWaiting);
         }
 

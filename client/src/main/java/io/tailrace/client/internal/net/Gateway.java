@@ -110,15 +110,13 @@ public final class Gateway {
     private Future<Response> attempt(String url, String path) {
         RequestOptions request =
                 HttpRequests.to(HttpMethod.GET, URI.create(url + path)).setIdleTimeout(SILENCE_TIMEOUT_MS);
-        return authorize(request)
-                .compose(authorized -> send(url, authorized))
-                .map(response -> {
-                    lastResponseMs.put(url, SteadyClock.nowMs());
-                    if (List.of(408, 429, 502, 503, 504).contains(response.status())) {
-                        throw new NetworkException(response.error());
-                    }
-                    return response;
-                });
+        return authorize(request).compose(authorized -> send(url, authorized)).map(response -> {
+            lastResponseMs.put(url, SteadyClock.nowMs());
+            if (List.of(408, 429, 502, 503, 504).contains(response.status())) {
+                throw new NetworkException(response.error());
+            }
+            return response;
+        });
     }
 
     private Future<RequestOptions> authorize(RequestOptions request) {

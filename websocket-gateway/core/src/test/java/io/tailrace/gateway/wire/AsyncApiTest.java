@@ -51,9 +51,16 @@ final class AsyncApiTest {
 
     /** One at least of each kind. */
     private static final List<ServerFrame> TOLD = List.of(
-            new ServerFrame.Welcome("5e2d", 1, Limits.defaults(), Optional.of(true), Optional.empty(), List.of(), List.of()),
             new ServerFrame.Welcome(
-                    "5e2d", 1, Limits.defaults(), Optional.empty(), Optional.of(1L), List.of("ws://b:8080/v1/socket"), List.of(1, 2)),
+                    "5e2d", 1, Limits.defaults(), Optional.of(true), Optional.empty(), List.of(), List.of()),
+            new ServerFrame.Welcome(
+                    "5e2d",
+                    1,
+                    Limits.defaults(),
+                    Optional.empty(),
+                    Optional.of(1L),
+                    List.of("ws://b:8080/v1/socket"),
+                    List.of(1, 2)),
             new ServerFrame.Subscribed(1, Map.of(0, TOKEN)),
             new ServerFrame.Assigned(1, 0, TOKEN),
             new ServerFrame.Advanced(1, Map.of(0, TOKEN)),
