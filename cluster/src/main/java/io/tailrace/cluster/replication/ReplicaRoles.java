@@ -22,7 +22,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.ToIntBiFunction;
-import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -40,29 +39,26 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Old images.</b> While a node replays the metadata log, it sees images from before its own registration. An
  * image is <em>current</em> if it contains this process's {@code incarnationId}. Only a current image gives the node a
  * role: if it led in an epoch of its previous process, two different histories could share that epoch. Likewise, only a
- * current image causes a moved or replaced log to be deleted, because the partition may have come back since.
+ * current image causes a moved log to be deleted, because the partition may have come back since.
  *
- * <p><b>Deleting.</b> A log is deleted in four cases only:
+ * <p><b>Deleting.</b> A log is deleted in three cases only:
  *
  * <table>
  * <caption>Reasons</caption>
  * <tr><td>TOPIC_DELETED</td><td>one image had the topic, and the next one does not</td></tr>
  * <tr><td>MOVED_AWAY</td><td>the image is current, has the topic, and has the replicas on other nodes</td></tr>
- * <tr><td>REPLACED</td><td>a log of another topic has the name of one that is to be opened, and a current image does not
- * know that topic</td></tr>
  * <tr><td>CORRUPT</td><td>the log is corrupt, another node leads, this replica is neither in the ISR nor in the ELR, and the leader epoch has grown
  * since the last image. Otherwise an earlier fetch could reach the leader after the deletion, and report records that this node no longer has</td></tr>
  * </table>
  *
  * <p>Any other log on disk is left alone: an image that lost a topic must not cost its data as well. That includes a
- * log whose name is not that of the topic with its id, such as an operator's copy, and a log whose id is damaged.
+ * log whose name is not that of the topic with its id, such as an operator's copy, and a log whose id is damaged. If a new
+ * topic needs its name, it is set aside: that this metadata log does not know its topic is no order to delete it.
  */
 public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
 
     /** The leader epoch of a partition that is open and not led. */
     private static final int NOT_LEADING = -1;
-
-    private static final int MAX_DAMAGED_CHARACTERS = 8;
 
     private final int nodeId;
     private final Uuid incarnationId;
@@ -417,35 +413,19 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
                 return;
             }
             if (there != null) {
-                freeName(new TopicIdPartition(there, partition.topicPartition()), topic, effects);
+                freeName(new TopicIdPartition(there, partition.topicPartition()), effects);
             }
         }
         effects.add(new RoleEffect.Open(partition, topic, corruptDeleted.contains(partition)));
     }
 
-    private void freeName(TopicIdPartition old, TopicImage topic, List<RoleEffect> effects) {
+    private void freeName(TopicIdPartition old, List<RoleEffect> effects) {
         boolean isDeleted = effects.stream()
                 .anyMatch(effect -> effect instanceof RoleEffect.Delete
                         && effect.partition().equals(old));
         if (!isDeleted) {
-            effects.add(
-                    image.topicNames().containsKey(old.topicId()) || isDamagedId(old.topicId(), topic.id())
-                            ? new RoleEffect.SetAside(old)
-                            : new RoleEffect.Delete(old, Reason.REPLACED));
+            effects.add(new RoleEffect.SetAside(old));
         }
-    }
-
-    /**
-     * Returns true if two ids differ in a few characters only. A log's id file has no checksum, and the random id of an earlier
-     * topic is never so close.
-     */
-    private static boolean isDamagedId(Uuid stored, Uuid expected) {
-        String left = stored.toString();
-        String right = expected.toString();
-        return IntStream.range(0, left.length())
-                        .filter(i -> left.charAt(i) != right.charAt(i))
-                        .count()
-                <= MAX_DAMAGED_CHARACTERS;
     }
 
     private void onOpened(TopicIdPartition partition, List<RoleEffect> effects) {

@@ -49,7 +49,6 @@ public sealed interface RoleEffect {
     enum Reason {
         TOPIC_DELETED("the topic is deleted"),
         MOVED_AWAY("the replicas are on other nodes"),
-        REPLACED("another topic of this name was created"),
         CORRUPT("it is corrupt, and is copied again from the leader");
 
         private final String text;

@@ -315,12 +315,12 @@ class ReplicaRolesTest {
     }
 
     @Test
-    void replacesTheLogOfAnEarlierTopicOfTheSameName() {
+    void setsAsideTheLogOfAnUnknownTopicOfTheSameName() {
         stored.put(NAME, T.topicId());
 
         assertThat(image(NEXT_T, partition(2, 0, ALL)))
                 .containsExactly(
-                        new Delete(T, Reason.REPLACED),
+                        new SetAside(T),
                         new Open(NEXT_T, topic(NEXT_T, partition(2, 0, ALL)), false),
                         new Follow(NEXT_T, 2, 0));
         assertThat(stored).containsEntry(NAME, NEXT_T.topicId());
