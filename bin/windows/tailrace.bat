@@ -27,6 +27,7 @@ if "%~1"=="start" set "kind=broker"
 if "%~1"=="kafka-server-start" set "kind=broker"
 if "%~1"=="bench" set "kind=bench"
 if "%~1"=="restore" set "kind=restore"
+if "%~1"=="recover" set "kind=restore"
 rem Further variables of Kafka's scripts, for commands with Kafka's names: docs/commands.md.
 set "kafka="
 set "logs="

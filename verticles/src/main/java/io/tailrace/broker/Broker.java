@@ -25,6 +25,7 @@ import io.tailrace.gateway.admin.Traffic;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +41,7 @@ import org.slf4j.LoggerFactory;
 /**
  * One node: a {@link NodeCore} with its cluster port, its listeners and the gateway.
  *
- * <p>A node of a cluster first finds the others ({@link ClusterPort}), and then claims its directories. It starts one
+ * <p>A node first checks its directories ({@link StorageCheck}), finds the others ({@link ClusterPort}), and then claims them. It starts one
  * ordered list of {@link Component}s: those of the core, and then its own. So the listeners accept connections only when
  * the node is registered, and no client sees an empty cluster. The components stop in reverse order.
  *
@@ -73,11 +74,13 @@ public final class Broker {
     private final ClusterPort clusterPort;
     private final NodeStorage storage;
     private final NodeCore core;
+    private final Promise<Throwable> broken = Promise.promise();
     private final GatewayDeployment gateway;
     private final ListenerDependencies listenerDeps;
     private volatile @Nullable KafkaListeners listeners;
     private volatile OptionalInt httpPort = OptionalInt.empty();
     private volatile boolean stopping;
+    private volatile boolean isStamped;
 
     private Broker(Vertx vertx, BrokerConfig config, ClusterPort clusterPort, NodeStorage storage) {
         this.vertx = vertx;
@@ -86,6 +89,8 @@ public final class Broker {
         this.storage = storage;
         this.core =
                 new NodeCore(vertx, config, clusterPort, storage.directories(), storage.claimed(), storage.restored());
+        core.broken().onSuccess(broken::tryComplete);
+        clusterPort.onRefusal(broken::tryComplete);
         this.gateway = new GatewayDeployment(vertx, config);
         this.listenerDeps = ListenerDependencies.plain(
                         new RequestBudget(config.network().queuedMaxBytes()), core.metrics.listeners())
@@ -97,6 +102,23 @@ public final class Broker {
      * contexts of a node that failed are gone with it.
      */
     public static Future<Broker> start(BrokerConfig config) {
+        FoundStorage found;
+        try {
+            found = StorageCheck.run(config);
+        } catch (IOException refused) {
+            return Future.failedFuture(refused);
+        }
+        if (!found.log().dir().equals(config.metadata().dir())) {
+            LOG.warn(
+                    "the node uses its metadata log in {}, not a new one in {}. Set metadata.log.dir to the former, or move"
+                            + " __cluster_metadata while the node is stopped",
+                    found.log().dir(),
+                    config.metadata().dir());
+        }
+        return start(found.applyTo(config), found);
+    }
+
+    private static Future<Broker> start(BrokerConfig config, FoundStorage found) {
         Promise<Broker> started = Promise.promise();
         Losses losses = new Losses();
         Optional<NodeTls> tls;
@@ -107,9 +129,9 @@ public final class Broker {
         }
         Future<Vertx> made = tls.map(it -> VertxSettings.createClustered(config, it, losses))
                 .orElseGet(() -> Future.succeededFuture(VertxSettings.create(config)));
-        made.onFailure(started::fail).onSuccess(vertx -> ClusterPort.take(vertx, config, tls)
+        made.onFailure(started::fail).onSuccess(vertx -> ClusterPort.take(vertx, config, found, tls)
                 .compose(clusterPort -> vertx.<NodeStorage>executeBlocking(
-                                () -> NodeStorage.open(config, clusterPort.clusterId()))
+                                () -> NodeStorage.open(config, found, clusterPort.joined()))
                         .map(storage -> new Broker(vertx, config, clusterPort, storage)))
                 .onSuccess(broker -> {
                     losses.tell(broker);
@@ -165,11 +187,30 @@ public final class Broker {
     private Future<?> startComponents() {
         clusterPort.membership().ifPresent(it -> vertx.setTimer(MAX_MEMBERSHIP_DELAY_MS, late -> it.begin()));
         return core.start(List.of(
+                Component.starting("stamps of the directories", this::stampStart),
                 new Component("listeners", this::listen, this::closeListeners),
                 Component.starting("membership", this::joinMembership),
                 Component.verticles("JMX", vertx, this::startJmx),
                 new Component("gateway", this::startGateway, gateway::stop),
                 Component.starting("certificate renewal", this::watchCertificates)));
+    }
+
+    private Future<?> stampStart() {
+        return vertx.executeBlocking(() -> {
+            storage.started(core.metadata().image());
+            isStamped = true;
+            return null;
+        });
+    }
+
+    private Future<?> stampStop() {
+        return !isStamped
+                ? Future.succeededFuture()
+                : vertx.executeBlocking(() -> {
+                    isStamped = false;
+                    storage.stopped();
+                    return null;
+                });
     }
 
     private Future<?> listen() {
@@ -287,14 +328,14 @@ public final class Broker {
 
     /** Completes, with the reason, if the node can go on no longer: the process must stop. */
     public Future<Throwable> broken() {
-        return core.broken();
+        return broken.future();
     }
 
     /** Stops cleanly: what was taken is answered, what was written is synced. Never fails; what went wrong is logged. */
     public Future<Void> stop() {
         stopping = true;
         Promise<Void> stopped = Promise.promise();
-        core.stop().onComplete(closed -> vertx.close().onComplete(gone -> {
+        core.stop().eventually(this::stampStop).onComplete(closed -> vertx.close().onComplete(gone -> {
             storage.locks().close();
             stopped.complete();
         }));

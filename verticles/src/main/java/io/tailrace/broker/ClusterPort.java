@@ -12,6 +12,7 @@ import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.peer.PeerSecret;
 import io.tailrace.broker.peer.PeerVerticle;
 import io.tailrace.broker.peer.QuorumTransport;
+import io.tailrace.broker.quorum.Lineage;
 import io.tailrace.broker.quorum.PeerTransport;
 import io.tailrace.broker.quorum.QuorumConfig;
 import io.tailrace.broker.quorum.RatisMetadataLog;
@@ -23,10 +24,9 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
@@ -35,9 +35,10 @@ import java.util.function.IntConsumer;
 final class ClusterPort implements ClusterLinks {
 
     /** A voter needs an address; it is not dialled while there is no other voter. */
-    private static final String NO_ADDRESS = "127.0.0.1:1";
+    static final String NO_ADDRESS = "127.0.0.1:1";
 
     private final BrokerConfig config;
+    private final FoundStorage storage;
     private final PeerTransport transport;
     private final Optional<ClusterFormation> formation;
     private final Optional<PeerVerticle> peers;
@@ -46,12 +47,14 @@ final class ClusterPort implements ClusterLinks {
 
     private ClusterPort(
             BrokerConfig config,
+            FoundStorage storage,
             PeerTransport transport,
             Optional<ClusterFormation> formation,
             Optional<PeerVerticle> peers,
             Optional<DirectMembership> membership,
             Identity identity) {
         this.config = config;
+        this.storage = storage;
         this.peers = peers;
         this.membership = membership;
         this.transport = transport;
@@ -64,11 +67,12 @@ final class ClusterPort implements ClusterLinks {
      *
      * @param tls how this node speaks to others; empty for a node alone
      */
-    static Future<ClusterPort> take(Vertx vertx, BrokerConfig config, Optional<NodeTls> tls) {
+    static Future<ClusterPort> take(Vertx vertx, BrokerConfig config, FoundStorage storage, Optional<NodeTls> tls) {
         ClusterConfig cluster = config.cluster();
         if (tls.isEmpty() || !(((VertxInternal) vertx).clusterManager() instanceof DirectMembership membership)) {
             return Future.succeededFuture(new ClusterPort(
                     config,
+                    storage,
                     PeerTransport.none(),
                     Optional.empty(),
                     Optional.empty(),
@@ -84,16 +88,19 @@ final class ClusterPort implements ClusterLinks {
         if (!config.node().stores()) {
             formation.onlyObserve();
         }
+        if (storage.state() == FoundStorage.State.LOST) {
+            formation.onlyJoin();
+        }
         if (RestoreNote.exists(config.metadata().dir())) {
             formation.restored();
         }
         QuorumTransport transport = new QuorumTransport(peers, formation::addressOf);
         return vertx.deployVerticle(peers)
-                .compose(id -> vertx.executeBlocking(
-                        () -> MetaProperties.find(config.storage().dirs())))
-                .compose(known -> formation.identify(known.map(MetaProperties::clusterId), hasLog(config)))
+                .compose(id -> formation.identify(
+                        storage.lineage().map(Lineage::toString), storage.state() == FoundStorage.State.FOUND))
                 .map(identity -> new ClusterPort(
                         config,
+                        storage,
                         transport,
                         Optional.of(formation),
                         Optional.of(peers),
@@ -101,17 +108,22 @@ final class ClusterPort implements ClusterLinks {
                         identity));
     }
 
-    private static boolean hasLog(BrokerConfig config) {
-        return Files.isDirectory(logDir(config));
-    }
-
-    private static Path logDir(BrokerConfig config) {
-        return config.metadata().dir().resolve("__cluster_metadata");
-    }
-
     /** The cluster that the others say this is; empty if this node's data decides. */
-    Optional<String> clusterId() {
-        return identity.clusterId();
+    Optional<Lineage> joined() {
+        return identity.clusterId().map(Lineage::parse);
+    }
+
+    private String lineage(MetaProperties directory) {
+        return joined().or(storage::lineage).map(Lineage::toString).orElse(directory.clusterId());
+    }
+
+    private String voterId(MetaProperties directory) {
+        return storage.voterId().orElse(directory.directoryId());
+    }
+
+    /** @param listener called with the reason if the other nodes refuse this one, so that it must stop */
+    void onRefusal(Consumer<Throwable> listener) {
+        formation.ifPresent(it -> it.refusal().onSuccess(listener::accept));
     }
 
     /** The cluster port; empty for a node alone. */
@@ -134,7 +146,7 @@ final class ClusterPort implements ClusterLinks {
         return membership.map(it -> it.silenceMs(nodeId)).orElse(Long.MAX_VALUE);
     }
 
-    /** Returns why this node is not ready, if another cluster serves at its configured addresses. */
+    /** See {@link ClusterFormation#conflict}. */
     Optional<String> conflict() {
         return formation.flatMap(ClusterFormation::conflict);
     }
@@ -164,19 +176,19 @@ final class ClusterPort implements ClusterLinks {
     private QuorumConfig quorum(MetaProperties directory) {
         String address =
                 config.cluster().advertised().map(PeerAddress::toString).orElse(NO_ADDRESS);
-        QuorumConfig.Voter self = new QuorumConfig.Voter(config.node().id(), directory.directoryId(), address);
+        QuorumConfig.Voter self = new QuorumConfig.Voter(config.node().id(), voterId(directory), address);
         long snapshotBytes = config.metadata().snapshotBytes();
         return identity.begins()
-                ? QuorumConfig.single(logDir(config), directory.clusterId(), self, snapshotBytes)
-                : QuorumConfig.joining(logDir(config), directory.clusterId(), self, snapshotBytes);
+                ? QuorumConfig.single(storage.log().folder(), lineage(directory), self, snapshotBytes)
+                : QuorumConfig.joining(storage.log().folder(), lineage(directory), self, snapshotBytes);
     }
 
     @Override
     public void takePart(MetaProperties directory, MetadataLog log, BooleanSupplier inTouch, Runnable removed) {
         formation.ifPresent(it -> it.onRemoval(inTouch, removed));
         formation.ifPresent(it -> it.takePart(
-                directory.clusterId(),
-                directory.directoryId(),
+                lineage(directory),
+                voterId(directory),
                 log::describe,
                 (node, directoryId, address, observes) -> Future.fromCompletionStage(log.admit(
                         node,

@@ -29,14 +29,15 @@ import java.util.stream.Collectors;
  *   <li>In a block fenced as {@code console}, a command follows {@code $}, and must print the lines below it. There {@code ...} stands for any
  *       text. Only a command with such lines may fail.
  *   <li>{@code tailrace start} runs as in another terminal. The next command begins when the node serves.
- *   <li>The ports 8080 to 8089, 8443 and 9090 to 9099 are replaced by free ones, also where they are defaults.
+ *   <li>The ports 8080 to 8089, 8443 and 9090 to 9099 are replaced by free ones, also where they are defaults. So are the cluster
+ *       ports 19192, 19292, 19392 and 19492.
  * </ul>
  */
 public final class Guide implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final Pattern BLOCK = Pattern.compile("(?ms)^```(sh|console)\n(.*?)^```$");
-    private static final Pattern PORT = Pattern.compile("\\b(808\\d|8443|909\\d)\\b");
+    private static final Pattern PORT = Pattern.compile("\\b(808\\d|8443|909\\d|19[1-4]92)\\b");
     private static final Pattern START = Pattern.compile("(\\w+=\\S+ )*tailrace start\\b");
 
     private final Map<Integer, Integer> ports = new HashMap<>();
@@ -44,6 +45,7 @@ public final class Guide implements AutoCloseable {
     private final Installation installation;
     private final Process shell;
     private int commandCount;
+    private boolean keepsListeners;
 
     private Guide(String page) throws IOException, InterruptedException {
         this.page = page;
@@ -62,7 +64,12 @@ public final class Guide implements AutoCloseable {
 
     /** Returns the port that replaces one of the page. */
     public int port(int written) {
-        return ports.computeIfAbsent(written, any -> FreePorts.one());
+        return ports.computeIfAbsent(written, any -> written > 19_000 ? FreePorts.inARow(3) : FreePorts.one());
+    }
+
+    /** Leaves the nodes' ports to the files that the page writes, in all sections. */
+    public void keepListeners() {
+        keepsListeners = true;
     }
 
     /** Returns the directory in which the commands run. */
@@ -103,7 +110,7 @@ public final class Guide implements AutoCloseable {
 
     /** A variable would also win over a file that the page writes. */
     private void replaceDefault(String section, String key, String variable, String value) throws IOException {
-        send(section.contains("\n" + key + "=") ? "unset " + variable : "export " + variable + "=" + value);
+        send(keepsListeners || section.contains("\n" + key + "=") ? "unset " + variable : "export " + variable + "=" + value);
     }
 
     private void check(Iterator<String> lines) throws IOException, InterruptedException {

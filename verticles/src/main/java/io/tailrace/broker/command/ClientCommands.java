@@ -56,6 +56,7 @@ public final class ClientCommands {
         commands.put("start", "Starts a broker. It needs no configuration.");
         commands.put("stop", "Stops the brokers of this installation.");
         commands.put("restore", "Restores a cluster or a topic from the backup.");
+        commands.put("recover", "Makes the survivors the cluster, after a majority is lost.");
         commands.put("bench", "Measures a broker, or compares two.");
         commands.put("warm-up", ""); // hidden; only the launcher uses it
         return commands;

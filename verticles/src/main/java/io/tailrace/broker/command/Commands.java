@@ -42,6 +42,7 @@ public final class Commands {
                         "Stops the brokers of this installation, and waits until they have ended.",
                         call -> RunningBrokers.stop(RunningBrokers.home())));
             case "restore" -> List.of(RestoreCommand.verb());
+            case "recover" -> List.of(RecoverCommand.verb());
             case "tiering" -> List.of(StoreListCommand.verb());
             case "bench" -> BenchCommand.verbs();
             case "warm-up" ->

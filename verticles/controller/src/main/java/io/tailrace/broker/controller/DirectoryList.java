@@ -24,7 +24,7 @@ import java.util.Set;
  *
  * @param byId the path of each directory, or an empty string if it is unknown
  */
-record DirectoryList(Map<String, String> byId) {
+public record DirectoryList(Map<String, String> byId) {
 
     static final String FILE = "node.directories";
 
@@ -32,10 +32,10 @@ record DirectoryList(Map<String, String> byId) {
      * The name of the file that an operator creates to confirm that a directory's data is lost, and that the node may
      * start with it empty.
      */
-    static final String BEGIN_EMPTY = "begin-empty";
+    public static final String BEGIN_EMPTY = "begin-empty";
 
     /** Merges the lists of all existing directories. */
-    static DirectoryList read(List<Path> dirs) throws IOException {
+    public static DirectoryList read(List<Path> dirs) throws IOException {
         Map<String, String> byId = new LinkedHashMap<>();
         for (Path dir : dirs) {
             // The first release wrote no list, but its clean stop recorded the ids.
@@ -88,7 +88,7 @@ record DirectoryList(Map<String, String> byId) {
     }
 
     /** Stores the directories of this start, if they have changed. */
-    void write(List<Path> dirs, List<MetaProperties> claimed) throws IOException {
+    static void write(List<Path> dirs, List<MetaProperties> claimed) throws IOException {
         List<String> lines = new ArrayList<>();
         for (int i = 0; i < dirs.size(); i++) {
             lines.add(claimed.get(i).directoryId() + " " + dirs.get(i));

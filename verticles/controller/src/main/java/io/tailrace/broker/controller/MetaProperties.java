@@ -44,36 +44,55 @@ public record MetaProperties(String clusterId, int nodeId, String directoryId) {
      */
     public static List<MetaProperties> claim(List<Path> dirs, int nodeId, Optional<String> clusterId)
             throws IOException {
-        List<Optional<MetaProperties>> found = new ArrayList<>(dirs.size());
-        for (Path dir : dirs) {
-            Files.createDirectories(dir);
-            refuseKafka(dir);
-            found.add(read(dir));
-        }
-        DirectoryList known = DirectoryList.read(dirs);
-        known.refuseLost(dirs, found);
+        List<Optional<MetaProperties>> found = verify(dirs, nodeId, clusterId);
         String cluster = clusterId
                 .or(() -> found.stream().flatMap(Optional::stream).findFirst().map(MetaProperties::clusterId))
                 .orElseGet(() -> Uuid.randomUuid().toString());
         List<MetaProperties> claimed = new ArrayList<>(dirs.size());
         for (int i = 0; i < dirs.size(); i++) {
-            Path dir = dirs.get(i);
+            claimed.add(found.get(i)
+                    .orElseGet(() -> new MetaProperties(cluster, nodeId, Uuid.randomUuid().toString())));
+            if (found.get(i).isEmpty()) {
+                claimed.get(i).write(Files.createDirectories(dirs.get(i)));
+            }
+        }
+        DirectoryList.write(dirs, claimed);
+        return claimed;
+    }
+
+    /** Makes the checks of {@link #claim}, and changes nothing. Returns the properties of each directory that has them. */
+    public static List<Optional<MetaProperties>> verify(List<Path> dirs, int nodeId, Optional<String> clusterId)
+            throws IOException {
+        List<Optional<MetaProperties>> found = new ArrayList<>(dirs.size());
+        for (Path dir : dirs) {
+            refuseKafka(dir);
+            found.add(read(dir));
+        }
+        Optional<String> cluster = clusterId.or(() -> found.stream()
+                .flatMap(Optional::stream)
+                .filter(it -> it.nodeId() == nodeId)
+                .findFirst()
+                .map(MetaProperties::clusterId));
+        for (int i = 0; i < dirs.size(); i++) {
             Optional<MetaProperties> existing = found.get(i);
             if (existing.isPresent()) {
-                existing.get().check(dir, nodeId, cluster);
-            } else {
-                rejectUnownedData(dir);
-            }
-            claimed.add(existing.orElseGet(
-                    () -> new MetaProperties(cluster, nodeId, Uuid.randomUuid().toString())));
-        }
-        for (int i = 0; i < dirs.size(); i++) {
-            if (found.get(i).isEmpty()) {
-                claimed.get(i).write(dirs.get(i));
+                existing.get().check(dirs.get(i), nodeId, cluster.orElse(existing.get().clusterId()));
+            } else if (Files.isDirectory(dirs.get(i))) {
+                rejectUnownedData(dirs.get(i));
             }
         }
-        known.write(dirs, claimed);
-        return claimed;
+        DirectoryList.read(dirs).refuseLost(dirs, found);
+        return found;
+    }
+
+    /** Gives the first of the claimed directories a new id, and returns the properties of all. */
+    public static List<MetaProperties> renewFirst(List<Path> dirs, List<MetaProperties> claimed) throws IOException {
+        List<MetaProperties> renewed = new ArrayList<>(claimed);
+        MetaProperties old = claimed.getFirst();
+        renewed.set(0, new MetaProperties(old.clusterId(), old.nodeId(), Uuid.randomUuid().toString()));
+        renewed.getFirst().write(dirs.getFirst());
+        DirectoryList.write(dirs, renewed);
+        return renewed;
     }
 
     /** Returns the properties of the first directory that has the file, or empty if none has. Changes nothing. */

@@ -5,7 +5,6 @@ import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.cluster.metadata.QuorumView;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,7 +14,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -52,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  * The metadata log as a Raft group of Apache Ratis. A single node is a group of one, with the same files and code, so voters can
  * be added later. It needs no port and no network thread, and its election takes about 20 ms.
  *
- * <p>The group id is derived from the cluster id. So voters of another cluster are not accepted, and a folder that contains
+ * <p>The group id is derived from the cluster's {@link Lineage}. So voters of another cluster are not accepted, and a folder that contains
  * another group is rejected.
  *
  * <pre>
@@ -110,8 +108,7 @@ public final class RatisMetadataLog implements MetadataLog {
                 .name("tailrace-metadata-log-" + config.self().nodeId())
                 .daemon()
                 .factory());
-        this.groupId = RaftGroupId.valueOf(
-                UUID.nameUUIDFromBytes(("tailrace metadata " + config.clusterId()).getBytes(StandardCharsets.UTF_8)));
+        this.groupId = RaftGroupId.valueOf(StoredLog.groupId(config.clusterId()));
     }
 
     @Override

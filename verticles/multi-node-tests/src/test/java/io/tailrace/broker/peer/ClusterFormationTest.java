@@ -18,7 +18,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntSupplier;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -204,6 +206,55 @@ class ClusterFormationTest {
         leaderTerm.set(2);
 
         Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> removals.get() == 1);
+    }
+
+    @Test
+    void aNodeWhoseVoteWasTakenIsNotReadyAndAsksForItAgain() throws Exception {
+        List<PeerAddress> told = List.of(address(1), address(2));
+        AtomicReference<String> voter = new AtomicReference<>("own");
+        AtomicBoolean admits = new AtomicBoolean(true);
+        node(1, told, 0).takePart("the cluster", "directory", () -> viewWith(1, voter.get()), (node, directory, at, observes) -> {
+            if (!admits.get()) {
+                return Future.failedFuture("not now");
+            }
+            voter.set(directory);
+            return Future.succeededFuture();
+        });
+        ClusterFormation second = node(2, told, 0);
+        second.onRemoval(() -> false, () -> {});
+        second.takePart(
+                "the cluster",
+                "own",
+                () -> viewWith(voter.get().equals("own") ? 1 : -1, "own"),
+                (node, directory, at, observes) -> Future.failedFuture("not the leader"));
+
+        admits.set(false);
+        voter.set("of another process");
+        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> second.conflict().isPresent());
+
+        admits.set(true);
+        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> second.conflict().isEmpty());
+        assertThat(voter).hasValue("own");
+    }
+
+    private static QuorumView viewWith(int leader, String secondDirectory) {
+        return new QuorumView(
+                leader,
+                1,
+                1,
+                List.of(new QuorumView.Member(1, "directory", 1, 0), new QuorumView.Member(2, secondDirectory, 1, 0)),
+                List.of());
+    }
+
+    @Test
+    void aNodeThatHasLostOnlyItsMetadataLogBeginsNoCluster() throws Exception {
+        List<PeerAddress> told = List.of(address(1), address(2));
+        ClusterFormation damaged = node(2, told, 0);
+        damaged.onlyJoin();
+        Future<Identity> empty = node(1, told, 0).identify(Optional.empty(), false);
+        Future<Identity> withData = damaged.identify(Optional.of("the cluster"), false);
+        awaitRounds(12);
+        assertThat(List.of(empty, withData)).noneMatch(Future::isComplete);
     }
 
     @Test

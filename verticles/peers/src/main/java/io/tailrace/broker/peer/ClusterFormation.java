@@ -4,6 +4,8 @@ package io.tailrace.broker.peer;
 import io.tailrace.broker.peer.FormationVote.Response;
 import io.tailrace.broker.peer.FormationVote.Round;
 import io.tailrace.broker.peer.FormationVote.Verdict;
+import io.tailrace.broker.peer.NodeAddresses.Claimant;
+import io.tailrace.broker.quorum.Lineage;
 import io.tailrace.cluster.metadata.QuorumView;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -11,6 +13,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.util.Collection;
 import java.util.HashSet;
@@ -35,10 +38,12 @@ import org.slf4j.LoggerFactory;
  * new cluster ({@link FormationVote}). Then it asks the leader of the metadata log to admit it, until that succeeds.
  *
  * <p>It also stores the address that each node reports. A node that moved is found again as soon as either side greets the other.
- * Nodes of another cluster are kept apart ({@link ForeignNodes}): their ids mean other nodes here.
+ * Nodes of another cluster are kept apart ({@link ForeignNodes}): their ids mean other nodes here. A second process with the id of
+ * a running node is refused ({@link NodeAddresses}). The cluster id in all messages is the text of a {@link Lineage}.
  *
- * <p>Messages are small JSON objects: {@code HELLO {nodeId, address, bus, tls, clusterId, candidate}} is answered by {@code {nodeId, address, bus, tls, clusterId,
- * consent, founders, leaderId, leaderAddress}}, to which the leader adds {@code absentInTerm} if the sender is no member of the metadata log;
+ * <p>Messages are small JSON objects: {@code HELLO {nodeId, address, bus, tls, clusterId, candidate, directoryId}} is answered by {@code {nodeId, address, bus, tls, clusterId,
+ * consent, founders, leaderId, leaderAddress, directoryId}}, with {@code duplicateOf} if a process at that address has the sender's id. The leader adds
+ * {@code absentInTerm} if the sender is no member of the metadata log, and {@code displaced} if it is one with another directory;
  * {@code JOIN {nodeId, directoryId, address, clusterId, observes}} by an empty object, or by a failure as a text.
  */
 public final class ClusterFormation {
@@ -49,6 +54,10 @@ public final class ClusterFormation {
 
     private static final long ROUND_MS = 300;
     private static final long HELLO_TIMEOUT_MS = 2_000;
+
+    /** A greeting waits for this probe of its sender's old address, so it must end earlier. */
+    private static final long PROBE_TIMEOUT_MS = 1_500;
+
     private static final long JOIN_TIMEOUT_MS = 20_000;
 
     /** The interval after this node has joined, to notice that it was removed or that a node has moved. */
@@ -79,6 +88,8 @@ public final class ClusterFormation {
      *
      * @param leaderAddress empty if that node leads, or does not know the address
      * @param absentInTerm the term of that node if it leads the metadata log and this node is no member; otherwise -1
+     * @param duplicateOf the address of another process that has this node's id
+     * @param isDisplaced true if that node leads, and has a member with this node's id and another directory
      */
     private record Reply(
             Optional<NodeEndpoints> endpoints,
@@ -87,7 +98,10 @@ public final class ClusterFormation {
             int founders,
             int leaderId,
             Optional<PeerAddress> leaderAddress,
-            long absentInTerm) {}
+            long absentInTerm,
+            String directoryId,
+            Optional<String> duplicateOf,
+            boolean isDisplaced) {}
 
     /**
      * The responses to one round of greetings.
@@ -104,7 +118,8 @@ public final class ClusterFormation {
     private final PeerNames names;
     private final ForeignNodes foreign;
     private final FormationVote vote;
-    private final Map<Integer, PeerAddress> found = new ConcurrentHashMap<>();
+    private final NodeAddresses found = new NodeAddresses(this::probe);
+    private final Promise<Throwable> refusal = Promise.promise();
     private volatile Consumer<NodeEndpoints> greeting = nobody -> {};
     private volatile BooleanSupplier inTouch = () -> true;
     private volatile Runnable removal = () -> {};
@@ -113,6 +128,11 @@ public final class ClusterFormation {
     private volatile @Nullable Admission admission;
     private volatile boolean stopped;
     private volatile boolean observes;
+    private volatile boolean onlyJoins;
+    private volatile String ownDirectoryId = "";
+
+    /** Why this node is not ready, while another process has its place in the metadata log. */
+    private volatile Optional<String> displacement = Optional.empty();
 
     /** The leader addresses from the last HELLO responses. The bootstrap list may not contain the leader. */
     private volatile Set<PeerAddress> referred = Set.of();
@@ -129,7 +149,7 @@ public final class ClusterFormation {
     /** A leader contacts a node before it admits it. If it then gives up, the node has a leader, and its old log may name it. */
     private volatile boolean lastJoinFailed;
 
-    private String lastReason = "";
+    private volatile String lastReason = "";
 
     /** How long this node has been without a leader of the metadata log, by its rounds. */
     private volatile long waitedMs;
@@ -173,6 +193,16 @@ public final class ClusterFormation {
         observes = true;
     }
 
+    /** This node has data, but has lost its metadata log. A cluster that begins with it would have no topics. Before {@link #identify}. */
+    public void onlyJoin() {
+        onlyJoins = true;
+    }
+
+    /** Completes with the reason if this node must stop, because its id is in use or its cluster was recovered without it. */
+    public Future<Throwable> refusal() {
+        return refusal.future();
+    }
+
     /** This node was just restored from a backup, so it does not wait for all founders. Call this before {@link #identify}. */
     public void restored() {
         synchronized (vote) {
@@ -180,14 +210,14 @@ public final class ClusterFormation {
         }
     }
 
-    /** Returns why this node is not ready, if another cluster serves at its configured addresses. From any thread. */
+    /** Returns why this node is not ready, if another cluster serves at its addresses, or another process has its id. From any thread. */
     public Optional<String> conflict() {
-        return foreign.conflict();
+        return foreign.conflict().or(() -> displacement);
     }
 
     /** Where a node said it is. */
     public Optional<PeerAddress> addressOf(int nodeId) {
-        return Optional.ofNullable(found.get(nodeId));
+        return found.of(nodeId);
     }
 
     /**
@@ -209,6 +239,11 @@ public final class ClusterFormation {
     private void round(boolean candidate, Promise<Identity> identified) {
         long startNanos = System.nanoTime();
         greetAll(candidate).onSuccess(replies -> {
+            Optional<String> duplicate = duplicateIn(replies);
+            if (duplicate.isPresent()) {
+                identified.fail(new IOException(duplicate.get()));
+                return;
+            }
             long nowMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
             long tookMs = nowMs - TimeUnit.NANOSECONDS.toMillis(startNanos);
             Verdict verdict;
@@ -217,6 +252,10 @@ public final class ClusterFormation {
             }
             if (observes && !(verdict instanceof Verdict.Join)) {
                 verdict = new Verdict.Wait("there is no cluster yet, and a node without storage begins none");
+            }
+            if (onlyJoins && !(verdict instanceof Verdict.Join)) {
+                verdict = new Verdict.Wait("it has data but no metadata log, and no node with one responds."
+                        + " Start such a node, or set metadata.log.dir to the directory that has __cluster_metadata");
             }
             switch (verdict) {
                 case Verdict.Join it -> {
@@ -250,16 +289,17 @@ public final class ClusterFormation {
 
     /** Sends HELLO to the bootstrap addresses, the leader, and all known nodes. The future never fails. */
     private Future<Replies> greetAll(boolean candidate) {
-        JsonObject hello = self.toJson().put("clusterId", clusterId).put("candidate", candidate);
+        JsonObject hello = self.toJson().put("clusterId", clusterId).put("candidate", candidate).put("directoryId", ownDirectoryId);
         return names.resolve().compose(listed -> {
-            Set<PeerAddress> others = new HashSet<>(found.values());
+            Set<PeerAddress> others = new HashSet<>(found.all());
             listed.values().forEach(others::addAll);
             others.addAll(referred);
             others.remove(self.address());
             Map<PeerAddress, Reply> replies = new ConcurrentHashMap<>();
             List<Future<?>> asked = others.stream()
                     .<Future<?>>map(other -> peers.call(other, PeerVerticle.HELLO, hello.toBuffer(), HELLO_TIMEOUT_MS)
-                            .map(bytes -> replies.put(other, readReply(bytes))))
+                            .map(ClusterFormation::json)
+                            .compose(reply -> remember(reply).map(any -> replies.put(other, readReply(reply)))))
                     .toList();
             return Future.join(asked)
                     .transform(all -> Future.succeededFuture(new Replies(listed, replies, all.succeeded())));
@@ -292,9 +332,7 @@ public final class ClusterFormation {
                 .toList();
     }
 
-    private Reply readReply(Buffer bytes) {
-        JsonObject reply = json(bytes);
-        remember(reply);
+    private static Reply readReply(JsonObject reply) {
         return new Reply(
                 NodeEndpoints.of(reply),
                 reply.getString("clusterId", ""),
@@ -302,7 +340,10 @@ public final class ClusterFormation {
                 Objects.requireNonNullElse(reply.getInteger("founders"), 0),
                 Objects.requireNonNullElse(reply.getInteger("leaderId"), -1),
                 Optional.ofNullable(reply.getString("leaderAddress")).map(PeerAddress::parse),
-                Objects.requireNonNullElse(reply.getLong("absentInTerm"), -1L));
+                Objects.requireNonNullElse(reply.getLong("absentInTerm"), -1L),
+                reply.getString("directoryId", ""),
+                Optional.ofNullable(reply.getString("duplicateOf")),
+                Boolean.TRUE.equals(reply.getBoolean("displaced")));
     }
 
     private boolean isForeign(String otherClusterId) {
@@ -310,17 +351,45 @@ public final class ClusterFormation {
         return !own.isEmpty() && !otherClusterId.isEmpty() && !own.equals(otherClusterId);
     }
 
-    private void remember(JsonObject message) {
+    /** Stores the sender's address. Returns that of another process instead, if one has the sender's id. */
+    private Future<Optional<PeerAddress>> remember(JsonObject message) {
         if (isForeign(message.getString("clusterId", ""))) {
             spared = 0;
-            return;
         }
-        NodeEndpoints.of(message)
-                .filter(endpoints -> endpoints.nodeId() != self.nodeId())
-                .ifPresent(endpoints -> {
-                    found.put(endpoints.nodeId(), endpoints.address());
-                    greeting.accept(endpoints);
-                });
+        Claimant sender = claimant(message).orElse(null);
+        if (sender == null) {
+            return Future.succeededFuture(Optional.empty());
+        }
+        if (sender.endpoints().nodeId() == self.nodeId()) {
+            boolean isDuplicate = new Claimant(self, !clusterId.isEmpty()).excludes(sender);
+            return Future.succeededFuture(isDuplicate ? Optional.of(self.address()) : Optional.empty());
+        }
+        return found.claim(sender).onSuccess(holder -> {
+            if (holder.isEmpty()) {
+                greeting.accept(sender.endpoints());
+            }
+        });
+    }
+
+    /** Returns the sender of a message, unless it belongs to another cluster. */
+    private Optional<Claimant> claimant(JsonObject message) {
+        String cluster = message.getString("clusterId", "");
+        return NodeEndpoints.of(message).filter(any -> !isForeign(cluster)).map(it -> new Claimant(it, !cluster.isEmpty()));
+    }
+
+    /** The greeting names no sender, so that it causes no probe in return. */
+    private Future<Optional<Claimant>> probe(PeerAddress address) {
+        return peers.call(address, PeerVerticle.HELLO, new JsonObject().toBuffer(), PROBE_TIMEOUT_MS)
+                .map(bytes -> claimant(json(bytes)))
+                .otherwise(Optional.empty());
+    }
+
+    private Optional<String> duplicateIn(Replies replies) {
+        return replies.byAddress().values().stream()
+                .flatMap(it -> it.duplicateOf().stream())
+                .findFirst()
+                .map(address -> "node.id: another process runs as node " + self.nodeId() + " at " + address
+                        + ". Give this one a node.id of its own, or stop the other first.");
     }
 
     private static JsonObject json(Buffer bytes) {
@@ -333,14 +402,21 @@ public final class ClusterFormation {
 
     private Future<Buffer> greeted(Buffer bytes) {
         JsonObject hello = json(bytes);
+        return remember(hello).map(holder -> reply(hello, holder).toBuffer());
+    }
+
+    /** @param holder the address of another process that has the sender's id */
+    private JsonObject reply(JsonObject hello, Optional<PeerAddress> holder) {
         int nodeId = Objects.requireNonNullElse(hello.getInteger("nodeId"), -1);
-        remember(hello);
         if (observes && clusterId.isEmpty()) {
-            return Future.succeededFuture(new JsonObject().toBuffer()); // not one of those that could begin a cluster
+            return new JsonObject(); // not one of those that could begin a cluster
         }
-        JsonObject reply = self.toJson();
+        JsonObject reply = self.toJson().put("directoryId", ownDirectoryId);
+        holder.ifPresent(address -> reply.put("duplicateOf", address.toString()));
         synchronized (vote) {
             boolean consents = clusterId.isEmpty()
+                    && !onlyJoins
+                    && holder.isEmpty()
                     && Boolean.TRUE.equals(hello.getBoolean("candidate"))
                     && vote.consent(nodeId, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
             reply.put("consent", consents).put("founders", vote.founderCount());
@@ -350,9 +426,16 @@ public final class ClusterFormation {
         if (view.leaderId() == self.nodeId() && view.members().noneMatch(it -> it.nodeId() == nodeId)) {
             reply.put("absentInTerm", view.term());
         }
-        return Future.succeededFuture(reply.put("clusterId", clusterId)
-                .put("leaderId", view.leaderId())
-                .toBuffer());
+        if (view.leaderId() == self.nodeId()
+                && view.members().anyMatch(it -> isReplaced(it, nodeId, hello.getString("directoryId", "")))) {
+            reply.put("displaced", true);
+        }
+        return reply.put("clusterId", clusterId).put("leaderId", view.leaderId());
+    }
+
+    /** Returns true if the node now has another directory than this member. An empty id is unknown. */
+    private static boolean isReplaced(QuorumView.Member member, int nodeId, String directoryId) {
+        return member.nodeId() == nodeId && !directoryId.isEmpty() && !member.directoryId().equals(directoryId);
     }
 
     private Future<Buffer> asked(Buffer bytes) {
@@ -366,7 +449,11 @@ public final class ClusterFormation {
         }
         int nodeId = Objects.requireNonNullElse(join.getInteger("nodeId"), -1);
         PeerAddress address = PeerAddress.parse(join.getString("address", ""));
-        found.put(nodeId, address);
+        // A node greets before it asks, and only a greeting can change its address.
+        PeerAddress known = nodeId == self.nodeId() ? self.address() : found.of(nodeId).orElse(address);
+        if (!known.equals(address)) {
+            return Future.failedFuture("node " + nodeId + " is known at " + known);
+        }
         return door.admit(
                         nodeId,
                         join.getString("directoryId", ""),
@@ -382,6 +469,7 @@ public final class ClusterFormation {
      */
     public void takePart(String ownClusterId, String directoryId, Supplier<QuorumView> view, Admission door) {
         clusterId = ownClusterId;
+        ownDirectoryId = directoryId;
         quorum = view;
         admission = door;
         participate(directoryId);
@@ -394,6 +482,7 @@ public final class ClusterFormation {
         QuorumView view = view();
         if (view.leaderId() >= 0) {
             waitedMs = 0;
+            lastReason = "";
         }
         if (view.leaderId() == self.nodeId()) {
             lastJoinFailed = false;
@@ -408,31 +497,54 @@ public final class ClusterFormation {
             participateIn(GREETING_MS, directoryId);
             return;
         }
-        greetAllForLeader()
-                .onSuccess(leader -> {
+        greetAll(false)
+                .map(replies -> {
+                    checkOwnPlace(replies);
+                    Optional<PeerAddress> leader = leaderIn(replies);
                     if (view.leaderId() < 0) {
-                        reportWait(in ? GREETING_MS : ROUND_MS, leader);
+                        reportWait(in ? GREETING_MS : ROUND_MS, leader, replies);
                     }
+                    return leader;
                 })
                 .compose(leader -> stopped || (in && hasJoined) || leader.isEmpty()
                         ? Future.succeededFuture()
                         : join(leader.get(), directoryId))
-                .onFailure(failure -> LOG.info(
-                        "node={} could not join the cluster yet, retrying: {}", self.nodeId(), failure.getMessage()))
+                .onFailure(this::reportFailedJoin)
                 .onComplete(any -> participateIn(in ? GREETING_MS : ROUND_MS, directoryId));
     }
 
+    private void reportFailedJoin(Throwable failure) {
+        // Nodes that start together are admitted one after the other.
+        boolean isQueued = String.valueOf(failure.getMessage()).contains("ReconfigurationInProgress");
+        (isQueued ? LOG.atDebug() : LOG.atInfo())
+                .log("node={} could not join the cluster yet, retrying: {}", self.nodeId(), failure.getMessage());
+    }
+
     /** Names the node that keeps this one waiting: without a leader of the metadata log it does not serve. */
-    private void reportWait(long roundMs, Optional<PeerAddress> leader) {
-        long before = waitedMs;
-        waitedMs = before + roundMs;
-        if (before < REPORTED_WAIT_MS && before + roundMs >= REPORTED_WAIT_MS) {
-            LOG.warn(
-                    "node={} waits: {}",
-                    self.nodeId(),
-                    leader.map(it -> "the controller at " + it + " has not reached it at " + self.address() + " yet")
-                            .orElse("no other node that answers knows a controller"));
+    private void reportWait(long roundMs, Optional<PeerAddress> leader, Replies replies) {
+        long waited = waitedMs + roundMs;
+        waitedMs = waited;
+        String why = leader.map(it -> "the controller at " + it + " has not reached it at " + self.address() + " yet")
+                .orElseGet(() -> "no other node that answers knows a controller" + lostVoters(replies));
+        if (waited >= REPORTED_WAIT_MS && !why.equals(lastReason)) {
+            lastReason = why;
+            LOG.warn("node={} waits: {}", self.nodeId(), why);
         }
+    }
+
+    /** Names the voters that respond with another directory, if the remaining ones are no majority. */
+    private String lostVoters(Replies replies) {
+        List<QuorumView.Member> voters = view().voters();
+        List<Integer> lost = voters.stream()
+                .filter(voter -> replies.byAddress().values().stream()
+                        .anyMatch(it -> !isForeign(it.clusterId())
+                                && isReplaced(voter, it.endpoints().map(NodeEndpoints::nodeId).orElse(-1), it.directoryId())))
+                .map(QuorumView.Member::nodeId)
+                .toList();
+        return lost.isEmpty() || 2 * lost.size() < voters.size()
+                ? ""
+                : ". The voters " + lost + " have new directories, so there is no majority."
+                        + " Mount their disks or, if those are lost for good, run: tailrace recover";
     }
 
     private void participateIn(long delayMs, String directoryId) {
@@ -470,18 +582,47 @@ public final class ClusterFormation {
         }
     }
 
-    private Future<Optional<PeerAddress>> greetAllForLeader() {
-        return greetAll(false).map(replies -> {
-            stopIfRemoved(replies);
-            List<ForeignNodes.Node> met = foreignAmong(replies);
-            foreign.update(clusterId, met);
-            spared = replies.complete() && met.isEmpty() ? GREETINGS_SPARED - 1 : 0;
-            List<Reply> led = replies.byAddress().values().stream()
-                    .filter(it -> it.leaderId() >= 0 && !isForeign(it.clusterId()))
-                    .toList();
-            referred = led.stream().flatMap(it -> it.leaderAddress().stream()).collect(Collectors.toSet());
-            return led.stream().flatMap(it -> addressOf(it.leaderId()).stream()).findFirst();
-        });
+    /**
+     * Stops this node if it must not be part of the cluster. A node that has joined outlasts a second process with its id. If that one
+     * took its vote during an outage, it asks to be admitted again.
+     */
+    private void checkOwnPlace(Replies replies) {
+        Collection<Reply> all = replies.byAddress().values();
+        Optional<String> duplicate = duplicateIn(replies);
+        all.stream()
+                .map(it -> Lineage.parse(it.clusterId()))
+                .filter(it -> it.supersedes(Lineage.parse(clusterId)))
+                .findFirst()
+                .map(it -> "The cluster was recovered from the nodes " + it.survivors() + ", and this node's data is from"
+                        + " before that. Move its directories away and start it again; it then joins as an empty node.")
+                .or(() -> hasJoined ? Optional.empty() : duplicate)
+                .ifPresent(why -> {
+                    stop();
+                    refusal.tryComplete(new IOException(why));
+                });
+        stopIfRemoved(replies);
+        boolean isDisplaced = hasJoined && all.stream().anyMatch(it -> it.isDisplaced() && !isForeign(it.clusterId()));
+        Optional<String> now = isDisplaced
+                ? duplicate.or(() -> Optional.of("another process has taken the place of node " + self.nodeId()))
+                : duplicate.filter(any -> hasJoined && view().leaderId() < 0);
+        if (now.isPresent() && !now.equals(displacement)) {
+            LOG.error("node={} is not ready: {}", self.nodeId(), now.get());
+        }
+        displacement = now;
+        if (isDisplaced) {
+            lastJoinFailed = true;
+        }
+    }
+
+    private Optional<PeerAddress> leaderIn(Replies replies) {
+        List<ForeignNodes.Node> met = foreignAmong(replies);
+        foreign.update(clusterId, met);
+        spared = replies.complete() && met.isEmpty() && displacement.isEmpty() ? GREETINGS_SPARED - 1 : 0;
+        List<Reply> led = replies.byAddress().values().stream()
+                .filter(it -> it.leaderId() >= 0 && !isForeign(it.clusterId()))
+                .toList();
+        referred = led.stream().flatMap(it -> it.leaderAddress().stream()).collect(Collectors.toSet());
+        return led.stream().flatMap(it -> addressOf(it.leaderId()).stream()).findFirst();
     }
 
     /** Only configured addresses count: a stranger that names this node in its own list does not get its clients. */

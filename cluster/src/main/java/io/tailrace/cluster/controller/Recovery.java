@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.controller;
+
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ImageBuilder;
+import io.tailrace.cluster.metadata.MetadataRecord.BrokerFencingChanged;
+import io.tailrace.cluster.metadata.MetadataRecord.PartitionChanged;
+import io.tailrace.cluster.metadata.MetadataRecord.ProducerIdsAllocated;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Computes the metadata with which a cluster continues after most of its voters were lost for good.
+ *
+ * <p>Lost nodes stay registered, and keep their replicas. So an empty node with the same id copies them again. But only
+ * survivors may lead a partition that they have.
+ *
+ * <p>The lost voters may have decided more than the survivors know. So epochs and producer ids continue after a gap.
+ */
+public final class Recovery {
+
+    private static final int EPOCH_GAP = 100_000;
+    private static final long PRODUCER_ID_GAP = 1_000_000_000;
+
+    /** Broker epochs are versions of the image. */
+    private static final long VERSION_GAP = 1_000_000;
+
+    /** What the survivors have of a partition. */
+    public enum Holding {
+        /** One of them was in the ISR or ELR, so it has all committed records. */
+        COMPLETE,
+        /** They have replicas, but none was in sync. */
+        BEHIND,
+        NONE
+    }
+
+    private Recovery() {}
+
+    public static Holding holding(PartitionImage partition, Set<Integer> survivors) {
+        if (!eligible(partition, survivors).isEmpty()) {
+            return Holding.COMPLETE;
+        }
+        return partition.replicas().stream().anyMatch(survivors::contains) ? Holding.BEHIND : Holding.NONE;
+    }
+
+    /** Returns the image in which all nodes are fenced, and the survivors lead as soon as they register. */
+    public static ClusterImage of(ClusterImage last, Set<Integer> survivors) {
+        ImageBuilder next = ImageBuilder.from(last);
+        last.brokers().values().forEach(it -> next.apply(new BrokerFencingChanged(it.id(), it.epoch(), true)));
+        for (TopicImage topic : last.topics().values()) {
+            topic.partitions().forEach(it -> next.apply(new PartitionChanged(topic.id(), recovered(it, survivors))));
+        }
+        next.apply(new ProducerIdsAllocated(-1, -1, last.nextProducerId() + PRODUCER_ID_GAP));
+        return next.buildAt(last.version() + VERSION_GAP);
+    }
+
+    /** The ISR has one member, which therefore compares its log with the others before it leads. */
+    private static PartitionImage recovered(PartitionImage partition, Set<Integer> survivors) {
+        List<Integer> candidates =
+                switch (holding(partition, survivors)) {
+                    case COMPLETE -> eligible(partition, survivors);
+                    case BEHIND -> partition.replicas().stream().filter(survivors::contains).toList();
+                    case NONE -> partition.replicas();
+                };
+        return EpochJumps.above(
+                partition
+                        .withLeader(PartitionImage.NO_LEADER)
+                        .withIsr(candidates.subList(0, 1))
+                        .withElr(candidates.subList(1, candidates.size()), List.of())
+                        .withLate(List.of()),
+                partition.leaderEpoch() + EPOCH_GAP);
+    }
+
+    private static List<Integer> eligible(PartitionImage partition, Set<Integer> survivors) {
+        return partition.replicas().stream()
+                .filter(survivors::contains)
+                .filter(node -> partition.isr().contains(node) || partition.elr().contains(node))
+                .toList();
+    }
+}

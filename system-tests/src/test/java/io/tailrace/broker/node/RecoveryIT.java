@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.node;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.command.Commands;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.kafka.clients.admin.Admin;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The cases of {@code tailrace recover} that its runbook does not show. */
+@Timeout(900)
+@Tag("cluster")
+final class RecoveryIT {
+
+    @TempDir
+    Path dir;
+
+    private ClusterProcesses cluster;
+
+    @Test
+    void nodesThatWaitedEmptyJoinTheSurvivorAndSeveralSurvivorsRecoverAgain() throws Exception {
+        try (ClusterProcesses nodes = new ClusterProcesses(dir, 3)) {
+            cluster = nodes;
+            start(1, 2, 3);
+            Ledger ledger = new Ledger(cluster.bootstrap(), 3);
+            ledger.write();
+            awaitThreeInSync();
+
+            lose(2, 3);
+            start(2, 3);
+            cluster.eventually(() -> assertThat(cluster.printed(1))
+                    .anyMatch(it -> it.contains("The voters [2, 3] have new directories")));
+            List.of(1, 2, 3).forEach(cluster::kill);
+            assertThat(recover(2, "--confirm", "1")).contains("is no survivor", "exit 1");
+            assertThat(recover(1, "--confirm", "2")).contains("would be recovery 1", "exit 1");
+            assertThat(recover(1, "--nodes", "1,7")).contains("node 7 is not among", "exit 1");
+            assertThat(recover(1, "--confirm", "1")).contains("Recovered node 1", "exit 0");
+            assertThat(recover(1, "--confirm", "1")).contains("already", "exit 0");
+            start(1, 2, 3);
+            awaitThreeInSync();
+            ledger.write();
+            ledger.assertComplete();
+
+            lose(3);
+            List.of(1, 2).forEach(cluster::kill);
+            for (int node : List.of(1, 2)) {
+                assertThat(recover(node, "--nodes", "2,1", "--confirm", "2")).contains("are a majority", "exit 0");
+            }
+            start(1, 2, 3);
+            awaitThreeInSync();
+            ledger.write();
+            ledger.assertComplete();
+        }
+    }
+
+    private void start(int... nodes) throws IOException {
+        for (int node : nodes) {
+            cluster.start(node, "min.insync.replicas", "2", "offsets.topic.num.partitions", "1");
+        }
+    }
+
+    private void lose(int... nodes) throws IOException {
+        for (int node : nodes) {
+            cluster.kill(node);
+        }
+        for (int node : nodes) {
+            Site.delete(cluster.data(node));
+        }
+    }
+
+    private void awaitThreeInSync() {
+        try (Admin admin = cluster.admin()) {
+            cluster.eventually(() -> {
+                assertThat(admin.describeMetadataQuorum().quorumInfo().get().voters())
+                        .hasSize(3);
+                for (String topic : List.of("ledger", "__consumer_offsets")) {
+                    assertThat(ClusterProcesses.describe(admin, topic).partitions())
+                            .allMatch(it -> it.isr().size() == 3);
+                }
+            });
+        }
+    }
+
+    private String recover(int node, String... options) {
+        List<String> words = new ArrayList<>(List.of("recover"));
+        cluster.config(node).forEach((key, value) -> words.addAll(List.of("-o", key + "=" + value)));
+        words.addAll(List.of(options));
+        ByteArrayOutputStream printed = new ByteArrayOutputStream();
+        PrintStream out = new PrintStream(printed, true, UTF_8);
+        int code = Commands.run(out, out, words.toArray(String[]::new));
+        return printed.toString(UTF_8) + "exit " + code;
+    }
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker;
+
+import io.tailrace.broker.config.BrokerConfig;
+import io.tailrace.broker.controller.MetaProperties;
+import io.tailrace.broker.peer.PeerAddress;
+import io.tailrace.broker.quorum.Lineage;
+import io.tailrace.broker.quorum.QuorumConfig.Voter;
+import io.tailrace.broker.quorum.StoredLog;
+import io.tailrace.cluster.controller.Recovery;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Moves a stopped node into the history that a recovery begins. The first survivor gets a new metadata log, made from its old one,
+ * in which it is the only voter. The others give up theirs, and join it. No log of a partition changes.
+ */
+public final class NodeRecovery {
+
+    private final BrokerConfig config;
+    private final FoundStorage found;
+    private final Lineage lineage;
+
+    /** Reads the node's directories, which may be in use. Throws if they have no metadata log, or if the node could not start on them. */
+    public NodeRecovery(BrokerConfig config) throws IOException {
+        this.config = config;
+        this.found = StorageCheck.ofDirectories(config);
+        this.lineage = found.lineage()
+                .filter(any -> found.state() == FoundStorage.State.FOUND)
+                .orElseThrow(() -> new IOException("there is no metadata in " + found.log().dir()
+                        + ", so this node is no survivor. Run this on a node that has its data, with its -c and -o options"));
+    }
+
+    public Lineage lineage() {
+        return lineage;
+    }
+
+    public StoredLog.Content metadata() throws IOException {
+        return found.log().read(lineage);
+    }
+
+    public List<Integer> voters() throws IOException {
+        return found.log().voters(lineage).stream().map(Voter::nodeId).toList();
+    }
+
+    /** Finishes the last recovery if it was interrupted, and otherwise changes nothing. */
+    public void finish() throws IOException {
+        locked(() -> found.log().enter(lineage));
+    }
+
+    /** @param survivors their node ids; the first one provides the metadata */
+    public void recover(List<Integer> survivors) throws IOException {
+        Lineage next = lineage.next(survivors);
+        locked(() -> {
+            if (survivors.getFirst() == config.node().id()) {
+                StoredLog.Content last = metadata();
+                found.log().seed(next, Recovery.of(last.image(), Set.copyOf(survivors)), last.position(), self());
+            }
+            found.log().enter(next);
+        });
+    }
+
+    private Voter self() throws IOException {
+        String firstId = MetaProperties.find(config.storage().dirs().subList(0, 1))
+                .map(MetaProperties::directoryId)
+                .orElse("");
+        String voterId = found.voterId().orElse(firstId);
+        if (voterId.isEmpty()) {
+            throw new IOException("the first of log.dirs has no data. Name the directories that the node last ran with");
+        }
+        return new Voter(
+                config.node().id(),
+                voterId,
+                config.cluster().advertised().map(PeerAddress::toString).orElse(ClusterPort.NO_ADDRESS));
+    }
+
+    private interface Change {
+        void make() throws IOException;
+    }
+
+    private void locked(Change change) throws IOException {
+        DirectoryLocks locks = DirectoryLocks.take(config.storage().dirs());
+        try (locks) {
+            change.make();
+        }
+    }
+}
