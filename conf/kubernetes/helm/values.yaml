@@ -63,6 +63,10 @@ backup:
   # Fills empty volumes from a point of the backup, such as { name: 20261225c41f09e7-5d02b6aa, at: "2026-12-25T18:30:05.120Z" }
   restore: {}
 
+# Makes these nodes the cluster after the volumes of most voters are lost, such as { nodes: [1], confirm: 1 }. Pod 0 is node 1.
+# "tailrace recover" in a surviving pod prints both values.
+recover: {}
+
 # Tiered storage, for topics with remote.storage.enable=true
 remoteStorage:
   # s3://BUCKET/PREFIX, or else an existing claim that all pods can mount (ReadWriteMany)

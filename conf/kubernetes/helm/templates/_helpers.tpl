@@ -279,6 +279,14 @@ spec:
           [ -e "${data%%,*}/meta.properties" ] ||
             bin/tailrace restore --backup {{ include "tailrace.word" .Values.backup.restore.name }} --at {{ include "tailrace.word" .Values.backup.restore.at }} --nodes {{ untilStep 1 (int (add1 .Values.replicas)) 1 | join "," }} || exit
           {{- end }}
+          {{- if and (eq .part "storage") .Values.recover }}
+          {{- $survivors := join "," .Values.recover.nodes }}
+          case ,{{ $survivors }}, in *,"$TAILRACE_NODE_ID",*)
+            if {{ include "tailrace.hasData" . }}; then
+              bin/tailrace recover --nodes {{ $survivors }} --confirm {{ int .Values.recover.confirm }} || exit
+            fi
+          esac
+          {{- end }}
           {{- if $countsFirst }}
           {{- include "tailrace.readClaims" . | nindent 10 }}
           {{- else if $countsClaims }}

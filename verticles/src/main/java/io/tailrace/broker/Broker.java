@@ -335,10 +335,11 @@ public final class Broker {
     public Future<Void> stop() {
         stopping = true;
         Promise<Void> stopped = Promise.promise();
-        core.stop().eventually(this::stampStop).onComplete(closed -> vertx.close().onComplete(gone -> {
-            storage.locks().close();
-            stopped.complete();
-        }));
+        core.stop().eventually(this::stampStop).onComplete(closed -> vertx.close()
+                .onComplete(gone -> {
+                    storage.locks().close();
+                    stopped.complete();
+                }));
         return stopped.future();
     }
 }

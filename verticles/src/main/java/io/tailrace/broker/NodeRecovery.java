@@ -28,8 +28,10 @@ public final class NodeRecovery {
         this.found = StorageCheck.ofDirectories(config);
         this.lineage = found.lineage()
                 .filter(any -> found.state() == FoundStorage.State.FOUND)
-                .orElseThrow(() -> new IOException("there is no metadata in " + found.log().dir()
-                        + ", so this node is no survivor. Run this on a node that has its data, with its -c and -o options"));
+                .orElseThrow(
+                        () -> new IOException(
+                                "there is no metadata in " + found.log().dir()
+                                        + ", so this node is no survivor. Run this on a node that has its data, with its -c and -o options"));
     }
 
     public Lineage lineage() {
@@ -67,7 +69,8 @@ public final class NodeRecovery {
                 .orElse("");
         String voterId = found.voterId().orElse(firstId);
         if (voterId.isEmpty()) {
-            throw new IOException("the first of log.dirs has no data. Name the directories that the node last ran with");
+            throw new IOException(
+                    "the first of log.dirs has no data. Name the directories that the node last ran with");
         }
         return new Voter(
                 config.node().id(),

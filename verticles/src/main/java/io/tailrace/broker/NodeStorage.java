@@ -123,7 +123,10 @@ record NodeStorage(
 
     /** A full or failed disk must not keep the node from serving its other data. */
     private static void warnUnstamped(IOException failure) {
-        LOG.warn("{} was not updated, so an older copy of a directory may go unnoticed: {}", StorageStamp.FILE, failure.toString());
+        LOG.warn(
+                "{} was not updated, so an older copy of a directory may go unnoticed: {}",
+                StorageStamp.FILE,
+                failure.toString());
     }
 
     private void stamp(int step, List<String> withoutLogs) throws IOException {

@@ -92,7 +92,8 @@ public final class StorageCheck {
         checkDuplicates();
         State state = found.isEmpty() ? withoutLog() : log.exists() ? State.FOUND : State.NEW;
         Optional<String> clusterId = clusterId().or(() -> ofLog.map(StorageStamp::clusterId));
-        Optional<Lineage> lineage = clusterId.isPresent() ? Optional.of(log.lineage(clusterId.get())) : Optional.empty();
+        Optional<Lineage> lineage =
+                clusterId.isPresent() ? Optional.of(log.lineage(clusterId.get())) : Optional.empty();
         Optional<String> voterId = ofLog.map(StorageStamp::voterId);
         if (state == State.FOUND) {
             checkLogDirsExist(log);
@@ -134,19 +135,21 @@ public final class StorageCheck {
     private Optional<StoredLog> findLog() throws IOException {
         List<StoredLog> logs = logsIn(places().toList());
         // A copy of the node's directories must not open the log of the original.
-        boolean isInPlace = claimed.entrySet().stream()
-                .anyMatch(it -> it.getKey()
-                        .toString()
-                        .equals(known.byId().get(it.getValue().directoryId())));
+        boolean isInPlace = claimed.entrySet().stream().anyMatch(it -> it.getKey()
+                .toString()
+                .equals(known.byId().get(it.getValue().directoryId())));
         Optional<Path> last = newest().map(StorageStamp::metadataDir).filter(dir -> places().noneMatch(dir::equals));
-        if (isInPlace && last.isPresent() && otherOwner(new StoredLog(last.get())).isEmpty()) {
+        if (isInPlace
+                && last.isPresent()
+                && otherOwner(new StoredLog(last.get())).isEmpty()) {
             logs.addAll(logsIn(List.of(last.get())));
         }
         List<StoredLog> latest = new ArrayList<>();
         long highest = 0;
         for (StoredLog log : logs) {
-            long generation =
-                    StorageStamp.read(log.folder()).map(StorageStamp::generation).orElse(0L);
+            long generation = StorageStamp.read(log.folder())
+                    .map(StorageStamp::generation)
+                    .orElse(0L);
             if (generation > highest) {
                 latest.clear();
                 highest = generation;
@@ -157,8 +160,9 @@ public final class StorageCheck {
         }
         if (latest.size() > 1
                 && !latest.getFirst().dir().equals(config.metadata().dir())) {
-            throw new IOException("This node has a metadata log in " + latest.get(0).dir() + " and another in "
-                    + latest.get(1).dir() + ". Set metadata.log.dir to the directory with the right one.");
+            throw new IOException(
+                    "This node has a metadata log in " + latest.get(0).dir() + " and another in "
+                            + latest.get(1).dir() + ". Set metadata.log.dir to the directory with the right one.");
         }
         return latest.stream().findFirst();
     }
@@ -207,7 +211,8 @@ public final class StorageCheck {
         // Earlier releases did not record the place. A member of a cluster can copy the log from the others.
         if (!isLossConfirmed && (isSingle || !stamps.isEmpty())) {
             throw new IOException("This node has data, but there is no metadata log in " + configured
-                    + newest().map(it -> " (it was in " + it.metadataDir() + ")").orElse("")
+                    + newest().map(it -> " (it was in " + it.metadataDir() + ")")
+                            .orElse("")
                     + ". Mount its disk, or set metadata.log.dir to the directory that has __cluster_metadata."
                     + " If it is lost for good, make an empty file " + configured.resolve(BEGIN_EMPTY)
                     + (isSingle
@@ -227,9 +232,8 @@ public final class StorageCheck {
     }
 
     private void checkOlderCopies(StoredLog log) throws IOException {
-        List<Path> current = stamps.keySet().stream()
-                .filter(dir -> !isOlder(dir))
-                .toList();
+        List<Path> current =
+                stamps.keySet().stream().filter(dir -> !isOlder(dir)).toList();
         Map<String, String> inUse = DirectoryList.read(current).byId();
         for (Path stamped : stamps.keySet()) {
             MetaProperties identity = claimed.get(stamped);
@@ -307,9 +311,11 @@ public final class StorageCheck {
         List<Integer> voters = log.voters(lineage).stream().map(Voter::nodeId).toList();
         // A recovered node without entries is to join another survivor.
         if (voters.isEmpty() ? lineage.recoveries() > 0 : !voters.equals(List.of(self))) {
-            throw new IOException("The data in " + log.dir() + " belongs to a cluster"
-                    + (voters.isEmpty() ? "" : " whose voters are the nodes " + voters) + ", but this node has no cluster.listener. Set it, and"
-                    + " controller.quorum.bootstrap.servers. If the other nodes are lost for good, run: tailrace recover");
+            throw new IOException(
+                    "The data in " + log.dir() + " belongs to a cluster"
+                            + (voters.isEmpty() ? "" : " whose voters are the nodes " + voters)
+                            + ", but this node has no cluster.listener. Set it, and"
+                            + " controller.quorum.bootstrap.servers. If the other nodes are lost for good, run: tailrace recover");
         }
     }
 

@@ -61,7 +61,10 @@ public final class Recovery {
         List<Integer> candidates =
                 switch (holding(partition, survivors)) {
                     case COMPLETE -> eligible(partition, survivors);
-                    case BEHIND -> partition.replicas().stream().filter(survivors::contains).toList();
+                    case BEHIND ->
+                        partition.replicas().stream()
+                                .filter(survivors::contains)
+                                .toList();
                     case NONE -> partition.replicas();
                 };
         return EpochJumps.above(
@@ -76,7 +79,8 @@ public final class Recovery {
     private static List<Integer> eligible(PartitionImage partition, Set<Integer> survivors) {
         return partition.replicas().stream()
                 .filter(survivors::contains)
-                .filter(node -> partition.isr().contains(node) || partition.elr().contains(node))
+                .filter(node ->
+                        partition.isr().contains(node) || partition.elr().contains(node))
                 .toList();
     }
 }

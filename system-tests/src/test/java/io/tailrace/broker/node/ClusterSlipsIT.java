@@ -105,7 +105,8 @@ final class ClusterSlipsIT {
             try (Admin admin = cluster.admin(node)) {
                 cluster.eventually(() -> {
                     assertThat(admin.describeCluster().nodes().get()).hasSize(3);
-                    QuorumInfo quorum = admin.describeMetadataQuorum().quorumInfo().get();
+                    QuorumInfo quorum =
+                            admin.describeMetadataQuorum().quorumInfo().get();
                     assertThat(quorum.voters()).hasSize(3).allMatch(it -> it.logEndOffset() == quorum.highWatermark());
                     assertThat(ClusterProcesses.describe(admin, "ledger").partitions())
                             .allMatch(it -> it.isr().size() == 3);
@@ -139,19 +140,40 @@ final class ClusterSlipsIT {
                 add(rows, slip.name(), slip.mistake(), "", "");
             }
         }
-        add(rows, "cluster.secret changed", (site, unused) -> site.set("cluster.secret", "another secret of a test"), "waits", "");
+        add(
+                rows,
+                "cluster.secret changed",
+                (site, unused) -> site.set("cluster.secret", "another secret of a test"),
+                "waits",
+                "");
         add(rows, "cluster.secret removed", (site, unused) -> site.set("cluster.secret", ""), "waits", "");
-        add(rows, "cluster.listener changed", (site, unused) -> site.set("cluster.listener", "127.0.0.1:" + FreePorts.inARow(3)), "", "waits");
-        add(rows, "the list of nodes wrong", (site, unused) -> site.set(LIST, "127.0.0.1:" + FreePorts.one()), "", null);
+        add(
+                rows,
+                "cluster.listener changed",
+                (site, unused) -> site.set("cluster.listener", "127.0.0.1:" + FreePorts.inARow(3)),
+                "",
+                "waits");
+        add(
+                rows,
+                "the list of nodes wrong",
+                (site, unused) -> site.set(LIST, "127.0.0.1:" + FreePorts.one()),
+                "",
+                null);
         // On all three nodes, these are a restore from snapshots, a first start, and another cluster.
         add(rows, "all from last week", (site, copies) -> Slip.replaceAll(site, copies.lastWeek()), "", null);
         add(rows, "none mounted", (site, unused) -> Slip.unmountAll(site), "", null);
-        add(rows, "all from another cluster", (site, copies) -> Slip.replaceAll(site, copies.otherCluster()), "meets another cluster", null);
+        add(
+                rows,
+                "all from another cluster",
+                (site, copies) -> Slip.replaceAll(site, copies.otherCluster()),
+                "meets another cluster",
+                null);
         add(rows, "metadata log lost", ClusterSlipsIT::loseMetadata, "", null);
         return rows.stream().filter(row -> String.valueOf(row.get()[0]).matches(CHOSEN));
     }
 
-    private static void add(List<Arguments> rows, String name, Slip.Mistake mistake, String onOne, @Nullable String onAll) {
+    private static void add(
+            List<Arguments> rows, String name, Slip.Mistake mistake, String onOne, @Nullable String onAll) {
         rows.add(Arguments.of("one: " + name, new int[] {3}, mistake, onOne));
         if (onAll != null) {
             rows.add(Arguments.of("all: " + name, ALL, mistake, onAll));
@@ -177,7 +199,8 @@ final class ClusterSlipsIT {
                 assertThatCode(this::awaitInSync).as(name).doesNotThrowAnyException();
                 ledger.assertComplete();
             } else {
-                cluster.eventually(() -> assertThat(cluster.printed(3).stream().skip(printed)).anyMatch(it -> it.contains(line)));
+                cluster.eventually(() ->
+                        assertThat(cluster.printed(3).stream().skip(printed)).anyMatch(it -> it.contains(line)));
             }
         } finally {
             stop(nodes);
@@ -193,7 +216,8 @@ final class ClusterSlipsIT {
     void aSecondProcessWithTheIdOfARunningNodeIsRefused() throws Exception {
         List<Uuid> voters = voterDirectories();
         try (ClusterProcesses twins = new ClusterProcesses(root.resolve("twins"), 2)) {
-            Map<String, String> copied = Map.of("node.id", "3", LIST, cluster.config(3).get(LIST));
+            Map<String, String> copied =
+                    Map.of("node.id", "3", LIST, cluster.config(3).get(LIST));
             for (int twin : List.of(1, 2)) {
                 Site site = new Site(root.resolve("twin" + twin), LAYOUT, copied);
                 if (twin == 2) {
@@ -202,7 +226,8 @@ final class ClusterSlipsIT {
                 twins.start(twin, site.settings());
                 twins.eventually(() -> assertThat(twins.isRunning(twin)).isFalse());
                 assertThat(twins.printed(twin))
-                        .anyMatch(it -> it.contains("another process runs as node 3 at 127.0.0.1:" + cluster.clusterPort(3)));
+                        .anyMatch(it ->
+                                it.contains("another process runs as node 3 at 127.0.0.1:" + cluster.clusterPort(3)));
             }
         }
         assertThat(voterDirectories()).isEqualTo(voters);

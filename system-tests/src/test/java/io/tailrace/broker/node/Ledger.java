@@ -94,7 +94,8 @@ public final class Ledger extends StockClients {
                             List.of(new UserScramCredentialUpsertion(users.getLast(), scram, "a password")))
                     .all()
                     .get());
-            eventually(() -> admin.alterConsumerGroupOffsets(NAME, offsets).all().get());
+            eventually(
+                    () -> admin.alterConsumerGroupOffsets(NAME, offsets).all().get());
         }
     }
 

@@ -45,16 +45,26 @@ record Slip(String name, String refusal, Mistake mistake) {
             slips.add(directories("log.dirs", "a,unused", "no meta.properties in .*unused"));
             layout.all().forEach(dir -> slips.addAll(ofDirectory(dir)));
         }
-        slips.add(new Slip("all from another node", "belongs to node", (site, copies) -> replaceAll(site, copies.otherNode())));
+        slips.add(new Slip(
+                "all from another node", "belongs to node", (site, copies) -> replaceAll(site, copies.otherNode())));
         return slips;
     }
 
     private static List<Slip> ofDirectory(String dir) {
         return List.of(
                 new Slip(dir + " not mounted", "begin-empty", (site, copies) -> site.unmount(dir)),
-                new Slip(dir + " from last week", "is older than", (site, copies) -> site.replace(dir, copies.lastWeek())),
-                new Slip(dir + " from another node", "belongs to node", (site, copies) -> site.replace(dir, copies.otherNode())),
-                new Slip(dir + " from another cluster", "belongs to", (site, copies) -> site.replace(dir, copies.otherCluster())));
+                new Slip(
+                        dir + " from last week",
+                        "is older than",
+                        (site, copies) -> site.replace(dir, copies.lastWeek())),
+                new Slip(
+                        dir + " from another node",
+                        "belongs to node",
+                        (site, copies) -> site.replace(dir, copies.otherNode())),
+                new Slip(
+                        dir + " from another cluster",
+                        "belongs to",
+                        (site, copies) -> site.replace(dir, copies.otherCluster())));
     }
 
     private static Slip directories(String key, String names, String refusal) {

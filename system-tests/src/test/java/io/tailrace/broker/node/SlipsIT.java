@@ -41,10 +41,14 @@ final class SlipsIT {
                 root.resolve(name),
                 layout,
                 Map.of(
-                        "node.id", "" + nodeId,
-                        "cluster.id", clusterId,
-                        "offsets.topic.num.partitions", "1",
-                        "listeners", "PLAINTEXT://127.0.0.1:" + FreePorts.one()));
+                        "node.id",
+                        "" + nodeId,
+                        "cluster.id",
+                        clusterId,
+                        "offsets.topic.num.partitions",
+                        "1",
+                        "listeners",
+                        "PLAINTEXT://127.0.0.1:" + FreePorts.one()));
     }
 
     private static BrokerFixture start(Site site) {

@@ -110,7 +110,10 @@ public final class Guide implements AutoCloseable {
 
     /** A variable would also win over a file that the page writes. */
     private void replaceDefault(String section, String key, String variable, String value) throws IOException {
-        send(keepsListeners || section.contains("\n" + key + "=") ? "unset " + variable : "export " + variable + "=" + value);
+        send(
+                keepsListeners || section.contains("\n" + key + "=")
+                        ? "unset " + variable
+                        : "export " + variable + "=" + value);
     }
 
     private void check(Iterator<String> lines) throws IOException, InterruptedException {

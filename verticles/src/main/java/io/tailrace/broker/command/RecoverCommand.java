@@ -70,7 +70,8 @@ final class RecoverCommand {
                         "--nodes",
                         "ID",
                         "the ids of all survivors, first the one with the newest metadata; else this node alone"),
-                Option.of("--confirm", "N", "recovers this node, which must be stopped; N is shown without this option"));
+                Option.of(
+                        "--confirm", "N", "recovers this node, which must be stopped; N is shown without this option"));
     }
 
     private static int run(TypedCommand call) {
@@ -92,12 +93,14 @@ final class RecoverCommand {
         }
         StoredLog.Content metadata = node.metadata();
         if (metadata.image().version() == 0) {
-            throw new RefusedException("this node has not received the cluster's metadata yet. Run this on another one");
+            throw new RefusedException(
+                    "this node has not received the cluster's metadata yet. Run this on another one");
         }
         describe(metadata);
         String command = "tailrace recover --nodes " + ids(survivors) + " --confirm " + next;
         if (confirmed.isEmpty()) {
-            out.println("Nothing was changed. To recover, stop all nodes, and run this on each survivor, with its -c and -o options:");
+            out.println(
+                    "Nothing was changed. To recover, stop all nodes, and run this on each survivor, with its -c and -o options:");
             out.println("  " + command);
             return;
         }
@@ -148,7 +151,8 @@ final class RecoverCommand {
         out.println("If node " + survivors.getFirst()
                 + " was down or cut off before the others were lost, what they accepted since is lost too.");
         if (2 * voters.stream().filter(survivors::contains).count() > voters.size()) {
-            out.println("Warning: The survivors are a majority of the voters. Start them instead; they need no recovery.");
+            out.println(
+                    "Warning: The survivors are a majority of the voters. Start them instead; they need no recovery.");
         }
     }
 

@@ -191,7 +191,8 @@ final class RestoreCommand {
                 totals.abortedTransactions());
         if (all.size() > 1 && call.has("--nodes") && call.has("--skip-schema-ids")) {
             // These are the options that the first node has printed. No node can know whether it is the last.
-            out.println("When each of the nodes " + text(all) + " is restored, start them. For this one: " + startCommand());
+            out.println("When each of the nodes " + text(all) + " is restored, start them. For this one: "
+                    + startCommand());
         } else if (all.size() > 1) {
             out.printf(
                     "Before any node starts, run this on each of the other nodes:%n  tailrace restore%s --backup %s --at %s --nodes %s%s%n",

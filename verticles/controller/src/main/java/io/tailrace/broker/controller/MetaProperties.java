@@ -51,7 +51,8 @@ public record MetaProperties(String clusterId, int nodeId, String directoryId) {
         List<MetaProperties> claimed = new ArrayList<>(dirs.size());
         for (int i = 0; i < dirs.size(); i++) {
             claimed.add(found.get(i)
-                    .orElseGet(() -> new MetaProperties(cluster, nodeId, Uuid.randomUuid().toString())));
+                    .orElseGet(() -> new MetaProperties(
+                            cluster, nodeId, Uuid.randomUuid().toString())));
             if (found.get(i).isEmpty()) {
                 claimed.get(i).write(Files.createDirectories(dirs.get(i)));
             }
@@ -76,7 +77,11 @@ public record MetaProperties(String clusterId, int nodeId, String directoryId) {
         for (int i = 0; i < dirs.size(); i++) {
             Optional<MetaProperties> existing = found.get(i);
             if (existing.isPresent()) {
-                existing.get().check(dirs.get(i), nodeId, cluster.orElse(existing.get().clusterId()));
+                existing.get()
+                        .check(
+                                dirs.get(i),
+                                nodeId,
+                                cluster.orElse(existing.get().clusterId()));
             } else if (Files.isDirectory(dirs.get(i))) {
                 rejectUnownedData(dirs.get(i));
             }
@@ -89,7 +94,10 @@ public record MetaProperties(String clusterId, int nodeId, String directoryId) {
     public static List<MetaProperties> renewFirst(List<Path> dirs, List<MetaProperties> claimed) throws IOException {
         List<MetaProperties> renewed = new ArrayList<>(claimed);
         MetaProperties old = claimed.getFirst();
-        renewed.set(0, new MetaProperties(old.clusterId(), old.nodeId(), Uuid.randomUuid().toString()));
+        renewed.set(
+                0,
+                new MetaProperties(
+                        old.clusterId(), old.nodeId(), Uuid.randomUuid().toString()));
         renewed.getFirst().write(dirs.getFirst());
         DirectoryList.write(dirs, renewed);
         return renewed;

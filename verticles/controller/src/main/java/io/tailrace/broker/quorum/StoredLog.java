@@ -80,7 +80,8 @@ public record StoredLog(Path dir) {
 
     public Lineage lineage(String clusterId) throws IOException {
         Path file = folder().resolve(RECOVERY);
-        Lineage stored = Lineage.parse(Files.exists(file) ? Files.readString(file).strip() : clusterId);
+        Lineage stored =
+                Lineage.parse(Files.exists(file) ? Files.readString(file).strip() : clusterId);
         return new Lineage(clusterId, stored.recoveries(), stored.survivors());
     }
 

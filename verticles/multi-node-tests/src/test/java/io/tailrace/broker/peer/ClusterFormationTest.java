@@ -213,13 +213,15 @@ class ClusterFormationTest {
         List<PeerAddress> told = List.of(address(1), address(2));
         AtomicReference<String> voter = new AtomicReference<>("own");
         AtomicBoolean admits = new AtomicBoolean(true);
-        node(1, told, 0).takePart("the cluster", "directory", () -> viewWith(1, voter.get()), (node, directory, at, observes) -> {
-            if (!admits.get()) {
-                return Future.failedFuture("not now");
-            }
-            voter.set(directory);
-            return Future.succeededFuture();
-        });
+        node(1, told, 0)
+                .takePart(
+                        "the cluster", "directory", () -> viewWith(1, voter.get()), (node, directory, at, observes) -> {
+                            if (!admits.get()) {
+                                return Future.failedFuture("not now");
+                            }
+                            voter.set(directory);
+                            return Future.succeededFuture();
+                        });
         ClusterFormation second = node(2, told, 0);
         second.onRemoval(() -> false, () -> {});
         second.takePart(
@@ -230,10 +232,12 @@ class ClusterFormationTest {
 
         admits.set(false);
         voter.set("of another process");
-        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> second.conflict().isPresent());
+        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> second.conflict()
+                .isPresent());
 
         admits.set(true);
-        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> second.conflict().isEmpty());
+        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> second.conflict()
+                .isEmpty());
         assertThat(voter).hasValue("own");
     }
 

@@ -289,7 +289,10 @@ public final class ClusterFormation {
 
     /** Sends HELLO to the bootstrap addresses, the leader, and all known nodes. The future never fails. */
     private Future<Replies> greetAll(boolean candidate) {
-        JsonObject hello = self.toJson().put("clusterId", clusterId).put("candidate", candidate).put("directoryId", ownDirectoryId);
+        JsonObject hello = self.toJson()
+                .put("clusterId", clusterId)
+                .put("candidate", candidate)
+                .put("directoryId", ownDirectoryId);
         return names.resolve().compose(listed -> {
             Set<PeerAddress> others = new HashSet<>(found.all());
             listed.values().forEach(others::addAll);
@@ -374,7 +377,9 @@ public final class ClusterFormation {
     /** Returns the sender of a message, unless it belongs to another cluster. */
     private Optional<Claimant> claimant(JsonObject message) {
         String cluster = message.getString("clusterId", "");
-        return NodeEndpoints.of(message).filter(any -> !isForeign(cluster)).map(it -> new Claimant(it, !cluster.isEmpty()));
+        return NodeEndpoints.of(message)
+                .filter(any -> !isForeign(cluster))
+                .map(it -> new Claimant(it, !cluster.isEmpty()));
     }
 
     /** The greeting names no sender, so that it causes no probe in return. */
@@ -435,7 +440,9 @@ public final class ClusterFormation {
 
     /** Returns true if the node now has another directory than this member. An empty id is unknown. */
     private static boolean isReplaced(QuorumView.Member member, int nodeId, String directoryId) {
-        return member.nodeId() == nodeId && !directoryId.isEmpty() && !member.directoryId().equals(directoryId);
+        return member.nodeId() == nodeId
+                && !directoryId.isEmpty()
+                && !member.directoryId().equals(directoryId);
     }
 
     private Future<Buffer> asked(Buffer bytes) {
@@ -450,7 +457,8 @@ public final class ClusterFormation {
         int nodeId = Objects.requireNonNullElse(join.getInteger("nodeId"), -1);
         PeerAddress address = PeerAddress.parse(join.getString("address", ""));
         // A node greets before it asks, and only a greeting can change its address.
-        PeerAddress known = nodeId == self.nodeId() ? self.address() : found.of(nodeId).orElse(address);
+        PeerAddress known =
+                nodeId == self.nodeId() ? self.address() : found.of(nodeId).orElse(address);
         if (!known.equals(address)) {
             return Future.failedFuture("node " + nodeId + " is known at " + known);
         }
@@ -538,7 +546,12 @@ public final class ClusterFormation {
         List<Integer> lost = voters.stream()
                 .filter(voter -> replies.byAddress().values().stream()
                         .anyMatch(it -> !isForeign(it.clusterId())
-                                && isReplaced(voter, it.endpoints().map(NodeEndpoints::nodeId).orElse(-1), it.directoryId())))
+                                && isReplaced(
+                                        voter,
+                                        it.endpoints()
+                                                .map(NodeEndpoints::nodeId)
+                                                .orElse(-1),
+                                        it.directoryId())))
                 .map(QuorumView.Member::nodeId)
                 .toList();
         return lost.isEmpty() || 2 * lost.size() < voters.size()
@@ -593,8 +606,10 @@ public final class ClusterFormation {
                 .map(it -> Lineage.parse(it.clusterId()))
                 .filter(it -> it.supersedes(Lineage.parse(clusterId)))
                 .findFirst()
-                .map(it -> "The cluster was recovered from the nodes " + it.survivors() + ", and this node's data is from"
-                        + " before that. Move its directories away and start it again; it then joins as an empty node.")
+                .map(
+                        it -> "The cluster was recovered from the nodes " + it.survivors()
+                                + ", and this node's data is from"
+                                + " before that. Move its directories away and start it again; it then joins as an empty node.")
                 .or(() -> hasJoined ? Optional.empty() : duplicate)
                 .ifPresent(why -> {
                     stop();
