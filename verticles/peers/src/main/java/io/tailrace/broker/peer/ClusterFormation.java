@@ -606,10 +606,9 @@ public final class ClusterFormation {
                 .map(it -> Lineage.parse(it.clusterId()))
                 .filter(it -> it.supersedes(Lineage.parse(clusterId)))
                 .findFirst()
-                .map(
-                        it -> "The cluster was recovered from the nodes " + it.survivors()
-                                + ", and this node's data is from"
-                                + " before that. Move its directories away and start it again; it then joins as an empty node.")
+                .map(it -> "The cluster was recovered from the nodes " + it.survivors()
+                        + ", and this node's data is from"
+                        + " before that. Move its directories away and start it again; it then joins as an empty node.")
                 .or(() -> hasJoined ? Optional.empty() : duplicate)
                 .ifPresent(why -> {
                     stop();
