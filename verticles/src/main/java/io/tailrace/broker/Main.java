@@ -19,6 +19,7 @@ public final class Main {
         String[] words = KafkaScripts.translate(args);
         boolean isNode = words.length > 0 && words[0].equals("start");
         if (isNode) {
+            HostNames.limitJdkCache();
             ServerLog.open();
         }
         NativeLibraries.chooseDirectory();

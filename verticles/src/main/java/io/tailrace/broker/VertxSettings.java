@@ -17,11 +17,9 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxBuilder;
 import io.vertx.core.VertxOptions;
-import io.vertx.core.dns.AddressResolverOptions;
 import io.vertx.core.eventbus.EventBusOptions;
 import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.transport.Transport;
-import java.security.Security;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -50,14 +48,6 @@ final class VertxSettings {
     private static final long BUS_PING_MS =
             Transport.EPOLL != null && Transport.EPOLL.available() ? 20_000 : BUS_TCP_USER_TIMEOUT_MS;
 
-    /**
-     * DNS results are cached briefly, because nodes are added and move. Java's default is 30 s; Vert.x uses the DNS
-     * TTL, which is 10 minutes in Docker.
-     */
-    private static final String DNS_CACHE_TTL_PROPERTY = "networkaddress.cache.ttl";
-
-    private static final int DNS_CACHE_TTL_S = 5;
-
     private VertxSettings() {}
 
     static Vertx create(BrokerConfig node) {
@@ -73,9 +63,6 @@ final class VertxSettings {
     static Future<Vertx> createClustered(BrokerConfig node, NodeTls tls, IntConsumer lost) {
         int nodeId = node.node().id();
         ClusterConfig config = node.cluster();
-        if (Security.getProperty(DNS_CACHE_TTL_PROPERTY) == null) {
-            Security.setProperty(DNS_CACHE_TTL_PROPERTY, Integer.toString(DNS_CACHE_TTL_S));
-        }
         PeerAddress bound = config.listener().orElseThrow();
         PeerAddress advertised = config.advertised().orElseThrow();
         Supplier<Config> membership = () -> HazelcastMembership.configure(
@@ -125,7 +112,7 @@ final class VertxSettings {
                 .setMaxWorkerExecuteTime(WORKER_WARNING_S)
                 .setMaxWorkerExecuteTimeUnit(TimeUnit.SECONDS)
                 .setBlockedThreadCheckInterval(5_000)
-                .setAddressResolverOptions(new AddressResolverOptions().setCacheMaxTimeToLive(DNS_CACHE_TTL_S))
+                .setAddressResolverOptions(HostNames.resolver())
                 .setFileSystemOptions(
                         new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false));
     }

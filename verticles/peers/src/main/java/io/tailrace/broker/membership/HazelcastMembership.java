@@ -52,6 +52,9 @@ public final class HazelcastMembership {
     /** Earlier releases send a heartbeat every 2 s to members without this attribute. */
     private static final String SLOW_HEARTBEATS = "tailrace.patient";
 
+    /** Binds an address that no interface lists, such as 127.0.0.11. Hazelcast's list of interfaces rejects those. */
+    private static final String BIND_ADDRESS = "hazelcast.local.localAddress";
+
     private static final int NEVER_MS = Integer.MAX_VALUE;
 
     private HazelcastMembership() {}
@@ -127,6 +130,9 @@ public final class HazelcastMembership {
         quiet(config);
         config.setProperty(
                 ClusterProperty.SOCKET_BIND_ANY.getName(), Boolean.toString(isEverywhere(membership.host())));
+        if (!isEverywhere(membership.host())) {
+            config.setProperty(BIND_ADDRESS, address(membership.host()));
+        }
     }
 
     /**
@@ -156,9 +162,6 @@ public final class HazelcastMembership {
                 .setPortAutoIncrement(false)
                 .setReuseAddress(true)
                 .setPublicAddress(membership.publicHost() + ":" + membership.port());
-        if (!isEverywhere(membership.host())) {
-            members.getInterfaces().setEnabled(true).addInterface(address(membership.host()));
-        }
         JoinConfig join = new JoinConfig();
         join.getAutoDetectionConfig().setEnabled(false);
         join.getMulticastConfig().setEnabled(false);
@@ -171,7 +174,6 @@ public final class HazelcastMembership {
         return host.equals("0.0.0.0") || host.equals("::");
     }
 
-    /** Hazelcast compares interfaces by address. */
     private static String address(String host) {
         try {
             return InetAddress.getByName(host).getHostAddress();

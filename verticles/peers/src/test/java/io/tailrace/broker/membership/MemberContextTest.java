@@ -10,10 +10,34 @@ import com.hazelcast.instance.impl.HazelcastInstanceProxy;
 import com.hazelcast.instance.impl.Node;
 import com.hazelcast.internal.cluster.impl.AbstractJoiner;
 import io.tailrace.support.FreePorts;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 final class MemberContextTest {
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aMemberBindsOnlyItsAddressEvenIfNoInterfaceListsIt() throws IOException {
+        int port = FreePorts.one();
+        Config config = HazelcastMembership.configure(
+                new MembershipConfig(1, "bound", "127.0.0.11", "127.0.0.11", port, List.of("127.0.0.11:" + port)),
+                lost -> {});
+        HazelcastInstance member =
+                HazelcastInstanceFactory.newHazelcastInstance(config, config.getInstanceName(), new MemberContext());
+        try (Socket client = new Socket("127.0.0.11", port);
+                ServerSocket neighbour = new ServerSocket(port, 1, InetAddress.getByName("127.0.0.12"))) {
+            assertThat(client.isConnected()).isTrue();
+            assertThat(neighbour.isBound()).isTrue();
+        } finally {
+            member.shutdown();
+        }
+    }
 
     @Test
     void aMemberThatHasJoinedKnowsItsMaster() {
