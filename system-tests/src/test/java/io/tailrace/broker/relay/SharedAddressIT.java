@@ -57,6 +57,7 @@ import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
@@ -454,6 +455,19 @@ final class SharedAddressIT {
     }
 
     @Test
+    void aHeaderOfVersion1MayHavePortZero() throws Exception {
+        byte[] header = ("PROXY TCP4 " + ALLOWED + " 192.0.2.1 0 0\r\n").getBytes(UTF_8);
+        assertThat(get(proxied(HTTP_PORT, header), "/v1/topics")).contains("guarded");
+
+        Socket slow = socket("127.0.0.51", BOOTSTRAP_PORT);
+        slow.setTcpNoDelay(true);
+        for (byte part : header) {
+            slow.getOutputStream().write(part);
+        }
+        assertThat(leaders(raw(slow), "guarded")).containsExactly(1);
+    }
+
+    @Test
     void theHttpPortTakesTheAddressOnlyFromTheLoadBalancer() throws Exception {
         assertThat(get(proxied(HTTP_PORT, version2(ALLOWED)), "/v1/topics")).contains("guarded");
         assertThat(get(proxied(HTTP_PORT, version1(ALLOWED)), "/v1/topics")).contains("guarded");
@@ -473,7 +487,15 @@ final class SharedAddressIT {
 
     @Test
     void aClientAtAWrongNodeGetsALogLineWithTheRemedy() throws Exception {
-        assertThat(raw(socket(CLIENT, FIRST_PORT)).isHungUpOn()).isTrue();
+        Socket check = socket("127.0.0.51", FIRST_PORT);
+        check.getOutputStream().write(HexFormat.of().parseHex("0d0a0d0a000d0a515549540a20000000"));
+        check.shutdownOutput();
+        assertThat(raw(check).isHungUpOn()).isTrue();
+        assertThat(LINES).as("after a health check").noneMatch(it -> it.contains("it asks for node 0"));
+
+        RawClient lost = raw(socket(CLIENT, FIRST_PORT));
+        lost.send(ApiKeys.API_VERSIONS, 0, 1, new ApiVersionsRequestData());
+        assertThat(lost.isHungUpOn()).isTrue();
         assertLogged("it asks for node 0, which is not in the cluster");
 
         RawClient nameless = byName(socket(CLIENT, NAME_PORT), null);

@@ -42,6 +42,9 @@ final class Arrival extends ChannelInboundHandlerAdapter {
     private @Nullable ScheduledFuture<?> timer;
     private long waitMs;
 
+    /** The node that the client asks for, if it is not in the cluster. The first bytes then end the connection. */
+    private OptionalInt absentNode = OptionalInt.empty();
+
     /** Gives the connection's place back to the limits. The next owner takes over that duty. */
     private Runnable release = () -> {};
 
@@ -128,12 +131,25 @@ final class Arrival extends ChannelInboundHandlerAdapter {
             loop.relay(relay);
         } else {
             // Served here, the client would stay at the wrong node once that node has joined.
-            services.advise(
-                    client,
-                    "it asks for node " + nodeId + ", which is not in the cluster. Use the listener's own port, or a"
-                            + " name without a node id, in bootstrap.servers");
-            Channels.close(channel);
+            absentNode = OptionalInt.of(nodeId);
+            if (early.isEmpty()) {
+                // A health check of a spare port sends nothing, and is not worth a warning.
+                HangUpWatch.noticeHangUp(channel);
+                channel.config().setAutoRead(true);
+                schedule(() -> Channels.close(channel), services.config().connections().authenticationMs());
+            } else {
+                turnAway(nodeId);
+            }
         }
+    }
+
+    private void turnAway(int nodeId) {
+        absentNode = OptionalInt.empty();
+        services.advise(
+                client,
+                "it asks for node " + nodeId + ", which is not in the cluster. Use the listener's own port, or a"
+                        + " name without a node id, in bootstrap.servers");
+        Channels.close(channel);
     }
 
     private void serve(boolean namesNode) {
@@ -181,6 +197,7 @@ final class Arrival extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object bytes) {
         early.add((ByteBuf) bytes);
+        absentNode.ifPresent(this::turnAway);
         if (!channel.isActive() || HangUpWatch.isReset(channel)) {
             Channels.close(channel);
         }

@@ -70,7 +70,7 @@ public final class ProxyHeader extends ChannelInboundHandlerAdapter {
         boolean isTrusted = rules.trusts(channel);
         channel.pipeline().addFirst(new ProxyHeader(rules, isTrusted, onHeader, onInvalid));
         if (isTrusted) {
-            channel.pipeline().addFirst(new HAProxyMessageDecoder(MAX_EXTENSION_BYTES));
+            channel.pipeline().addFirst(new ProxyPortZero(), new HAProxyMessageDecoder(MAX_EXTENSION_BYTES));
         }
     }
 
