@@ -1,4 +1,5 @@
 # Alerts for Prometheus: rule_files: [prometheus-alerts.yml]. The job that scrapes the nodes is to be called tailrace.
+# Give the targets of each cluster its name as the label tailrace_cluster, as the Helm chart does. Every alert keeps that label.
 groups:
   - name: tailrace
     rules:
@@ -9,15 +10,40 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer"
 
+      # A target that leaves discovery has no "up", as when Kubernetes deletes a pod. The other nodes still know the node.
+      - alert: TailraceRegisteredNodeDown
+        expr: max by (job, namespace, tailrace_cluster) (tailrace_cluster_nodes_down) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} nodes of the cluster are down; tailrace nodes names them"
+
+      # It ends a day after the last target has gone. Silence it when you remove or rename a cluster.
+      - alert: TailraceClusterHasNoTargets
+        expr: |
+          group by (job, namespace, tailrace_cluster) (last_over_time(up{job="tailrace", tailrace_cluster!=""}[1d]))
+            unless group by (job, namespace, tailrace_cluster) (up{job="tailrace"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "no node of {{ $labels.tailrace_cluster }} is left to scrape"
+
+      - alert: TailraceHasNoTargets
+        expr: absent(up{job="tailrace"})
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "the job tailrace has no target, so no other alert can fire"
+
       - alert: TailracePartitionsWithoutLeader
-        expr: max by (job) (tailrace_cluster_partitions_offline) > 0
+        expr: max by (job, namespace, tailrace_cluster) (tailrace_cluster_partitions_offline) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} partitions have no leader: nobody can write to them or read them"
 
       - alert: TailracePartitionsUnderMinIsr
-        expr: max by (job) (tailrace_cluster_partitions_under_min_isr) > 0
+        expr: max by (job, namespace, tailrace_cluster) (tailrace_cluster_partitions_under_min_isr) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -31,21 +57,21 @@ groups:
           summary: "{{ $labels.instance }} reaches no controller; check that a majority of the voters runs"
 
       - alert: TailracePartitionsUnderReplicated
-        expr: max by (job) (tailrace_cluster_partitions_under_replicated) > 0
+        expr: max by (job, namespace, tailrace_cluster) (tailrace_cluster_partitions_under_replicated) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} partitions have replicas that are not in sync"
 
       - alert: TailraceVotersInOneRack
-        expr: max by (job) (tailrace_cluster_voters_rack_at_risk) > 0
+        expr: max by (job, namespace, tailrace_cluster) (tailrace_cluster_voters_rack_at_risk) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "the loss of one rack would leave the cluster without a controller; see tailrace nodes"
 
       - alert: TailraceReplicasInOneRack
-        expr: max by (job) (tailrace_cluster_partitions_rack_at_risk) > 0
+        expr: max by (job, namespace, tailrace_cluster) (tailrace_cluster_partitions_rack_at_risk) > 0
         for: 1h
         labels: {severity: warning}
         annotations:
@@ -58,14 +84,14 @@ groups:
           summary: "{{ $labels.instance }} slows producers down; the cause is: {{ $labels.cause }}"
 
       - alert: TailraceMovesLackSpace
-        expr: max by (job) (tailrace_moves_missing_bytes) > 0
+        expr: max by (job, namespace, tailrace_cluster) (tailrace_moves_missing_bytes) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "replicas cannot move to other nodes: {{ $value | humanize1024 }}B of disk space are missing"
 
       - alert: TailraceMoveDoesNotCatchUp
-        expr: max by (job) (tailrace_moves_slow_copies) > 0
+        expr: max by (job, namespace, tailrace_cluster) (tailrace_moves_slow_copies) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -99,21 +125,21 @@ groups:
           summary: "{{ $labels.instance }} has almost no heap left for {{ $labels.kind }}"
 
       - alert: TailraceDiskSlow
-        expr: histogram_quantile(0.99, sum by (le, instance) (rate(tailrace_log_sync_seconds_bucket[5m]))) > 0.25
+        expr: histogram_quantile(0.99, sum by (namespace, tailrace_cluster, le, instance) (rate(tailrace_log_sync_seconds_bucket[5m]))) > 0.25
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "one sync in a hundred takes more than {{ $value | humanizeDuration }} on {{ $labels.instance }}; writers wait for it"
 
       - alert: TailraceRequestsFail
-        expr: sum by (instance, api) (rate(tailrace_listener_request_failures_total[5m])) > 0
+        expr: sum by (namespace, tailrace_cluster, instance, api) (rate(tailrace_listener_request_failures_total[5m])) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} fails to answer {{ $labels.api }}; see its log"
 
       - alert: TailraceConnectionsRefused
-        expr: sum by (instance) (rate(tailrace_listener_connections_refused_total[5m])) > 0
+        expr: sum by (namespace, tailrace_cluster, instance) (rate(tailrace_listener_connections_refused_total[5m])) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -129,7 +155,7 @@ groups:
           summary: "{{ $labels.group }} is {{ $value }} records behind in {{ $labels.topic }}-{{ $labels.partition }}, and falls further"
 
       - alert: TailraceBrowsersRefused
-        expr: sum by (instance) (rate(tailrace_gateway_handshakes_total{outcome="refused"}[5m])) > 0
+        expr: sum by (namespace, tailrace_cluster, instance) (rate(tailrace_gateway_handshakes_total{outcome="refused"}[5m])) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -144,7 +170,7 @@ groups:
 
       # A lost store, a second writer, records that the backup has missed, or damage that is not repaired.
       - alert: TailraceBackupHasProblems
-        expr: max by (job) (tailrace_backup_problems) > 0
+        expr: max by (job, namespace, tailrace_cluster) (tailrace_backup_problems) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -152,7 +178,7 @@ groups:
 
       # Three times the default of backup.verify.interval.ms.
       - alert: TailraceBackupIsNotVerified
-        expr: min by (job) (tailrace_backup_verified_age_seconds) > 3 * 86400
+        expr: min by (job, namespace, tailrace_cluster) (tailrace_backup_verified_age_seconds) > 3 * 86400
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -179,7 +205,7 @@ groups:
           summary: "The remote store has lost {{ $value }} objects; the log of {{ $labels.instance }} names their partitions"
 
       - alert: TailraceMirrorHasProblems
-        expr: max by (job) (tailrace_mirror_problems) > 0
+        expr: max by (job, namespace, tailrace_cluster) (tailrace_mirror_problems) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

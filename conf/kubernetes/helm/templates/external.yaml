@@ -35,7 +35,9 @@ spec:
   {{- if and (eq $type "LoadBalancer") $external.loadBalancerSourceRanges }}
   loadBalancerSourceRanges: {{ toJson $external.loadBalancerSourceRanges }}
   {{- end }}
-  {{- if or $node (and $shared (eq $type "LoadBalancer")) }}
+  {{- if $external.trafficPolicy }}
+  externalTrafficPolicy: {{ $external.trafficPolicy }}
+  {{- else if or $node (and $shared (eq $type "LoadBalancer")) }}
   # Keeps the clients' addresses, for rules and quotas.
   externalTrafficPolicy: Local
   {{- end }}

@@ -3,8 +3,10 @@
 {{- $labels := merge dict ($prometheus.labels | default dict) (include "tailrace.labels" . | fromYaml) }}
 {{- if $prometheus.podMonitor }}
 {{- $endpoint := merge (deepCopy ($prometheus.endpoint | default dict)) (dict "port" "http" "path" "/metrics" "scheme" (ternary "http" "https" (empty (include "tailrace.tlsSecret" .)))) }}
-{{- /* The alerts expect this job. */}}
-{{- $_ := set $endpoint "relabelings" (prepend ($endpoint.relabelings | default list) (dict "action" "replace" "targetLabel" "job" "replacement" "tailrace")) }}
+{{- /* The alerts expect this job, and tell releases apart by the label tailrace_cluster. */}}
+{{- $job := dict "action" "replace" "targetLabel" "job" "replacement" "tailrace" }}
+{{- $cluster := dict "action" "replace" "targetLabel" "tailrace_cluster" "replacement" (printf "%s/%s" .Release.Namespace (include "tailrace.name" .)) }}
+{{- $_ := set $endpoint "relabelings" (concat (list $job $cluster) ($endpoint.relabelings | default list)) }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor

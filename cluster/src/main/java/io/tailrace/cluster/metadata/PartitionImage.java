@@ -105,6 +105,12 @@ public record PartitionImage(
         return Math.max(1, Math.min(minInSync, replicas.size() - addingReplicas.size()));
     }
 
+    /** Returns true if a replica is out of sync. Replicas that a running reassignment adds are not counted. */
+    public boolean isUnderReplicated() {
+        return isr.size() < replicas.size()
+                && replicas.stream().anyMatch(node -> !isr.contains(node) && !addingReplicas.contains(node));
+    }
+
     /** Returns a copy with another ISR. Leader and epochs are unchanged. */
     public PartitionImage withIsr(List<Integer> changed) {
         return new PartitionImage(

@@ -10,6 +10,8 @@ import io.tailrace.broker.group.GroupLags;
 import io.tailrace.broker.nodes.StateMemory;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.controller.scaling.RackSpread;
+import io.tailrace.cluster.controller.scaling.ScalingNodes;
+import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.MoveProgress;
 import io.tailrace.cluster.metadata.PartitionImage;
@@ -67,11 +69,11 @@ final class StateMeters {
         cluster(
                 registry,
                 "tailrace.cluster.partitions.under.replicated",
-                "Partitions with replicas that are not in sync",
-                topic -> count(
-                        topic,
-                        partition ->
-                                partition.isr().size() < partition.replicas().size()));
+                "Partitions with replicas that are not in sync, apart from those that are moving in",
+                topic -> count(topic, PartitionImage::isUnderReplicated));
+        Gauge.builder("tailrace.cluster.nodes.down", metadata, view -> countNodesDown(view.image()))
+                .description("Registered nodes with storage that the controller has fenced")
+                .register(registry);
         registerRackRisks(registry);
         moves(
                 registry,
@@ -107,6 +109,13 @@ final class StateMeters {
         lag = MultiGauge.builder("tailrace.group.lag.records")
                 .description("From what a group committed to the high watermark; the " + MAX_LAG_SERIES + " largest")
                 .register(registry);
+    }
+
+    /** Leaves out stateless nodes, because an autoscaler removes those at any time. */
+    private static long countNodesDown(ClusterImage image) {
+        return image.brokers().values().stream()
+                .filter(node -> node.fenced() && !ScalingNodes.isStateless(node.id(), image))
+                .count();
     }
 
     private void registerRackRisks(MeterRegistry registry) {

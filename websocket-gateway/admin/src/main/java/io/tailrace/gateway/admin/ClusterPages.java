@@ -57,7 +57,7 @@ final class ClusterPages {
                 partition.replicas().forEach(replica -> replicas.merge(replica, 1, Integer::sum));
                 partition.isr().forEach(replica -> inSync.merge(replica, 1, Integer::sum));
                 offline += partition.leader() == PartitionImage.NO_LEADER ? 1 : 0;
-                underReplicated += partition.isr().size() < partition.replicas().size() ? 1 : 0;
+                underReplicated += partition.isUnderReplicated() ? 1 : 0;
             }
         }
         JsonArray brokers = new JsonArray();

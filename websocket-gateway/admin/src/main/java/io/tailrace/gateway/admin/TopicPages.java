@@ -51,7 +51,7 @@ final class TopicPages {
             boolean under = false;
             int leaderless = 0;
             for (PartitionImage partition : topic.partitions()) {
-                under |= partition.isr().size() < partition.replicas().size();
+                under |= partition.isUnderReplicated();
                 leaderless += partition.leader() < 0 ? 1 : 0;
                 PartitionKey key = PartitionKey.of(topic, partition.index());
                 DescribePartitions.Partition found = sample.of(key);
