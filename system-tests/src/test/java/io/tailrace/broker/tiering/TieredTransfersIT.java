@@ -83,6 +83,27 @@ final class TieredTransfersIT {
         }
     }
 
+    @Test
+    void aBackfillWithOldTimestampsIsNotUploadedAtEachRetentionCheck() throws Exception {
+        try (BrokerFixture node = start();
+                Admin admin = node.admin();
+                KafkaProducer<byte[], byte[]> producer = node.producer("enable.idempotence", "false")) {
+            TopicPartition replay = node.topic("replay", 1, topicSettings("local.retention.ms", "3600000"));
+            TopicPartition clock = node.topic("clock", 1, topicSettings("local.retention.ms", "1"));
+            long yesterdayMs = System.currentTimeMillis() - DAY_MS;
+            producer.send(Tiers.record(replay, 0, yesterdayMs)).get();
+            awaitLocalStart(admin, replay, 1);
+
+            producer.send(Tiers.record(replay, 1, yesterdayMs)).get();
+            for (int check = 0; check < 3; check++) { // each of these uploads waits for a retention check
+                write(node, clock, check, check + 1);
+                awaitLocalStart(admin, clock, check + 1);
+            }
+
+            assertThat(offset(admin, replay, OffsetSpec.latestTiered())).isZero();
+        }
+    }
+
     /** KAFKA-20609. */
     @Test
     void aTimestampInTheFutureKeepsNoSegmentOnTheDisk() throws Exception {

@@ -88,6 +88,7 @@ final class LedPartition {
     private DescribeSegments.@Nullable Reply local;
 
     private long describedFrom;
+    private long seenHighWatermark = -1;
     private boolean isBusy;
     private boolean isSweeping;
     private boolean isSurveyed;
@@ -95,7 +96,10 @@ final class LedPartition {
     // This and the following times are readings of SteadyClock.
     private long nextUploadMs = Long.MIN_VALUE;
 
-    /** Limits the uploads of the active segment. Records with old timestamps would each make it due again. */
+    /** When this leader last saw the high watermark rise. Until it does, only the records' timestamps tell their age. */
+    private long lastWriteMs = Long.MIN_VALUE;
+
+    /** Limits the uploads of the active segment. With a short local retention, each record would make it due again. */
     private long nextActiveUploadMs = Long.MIN_VALUE;
 
     private long nextSplitMs = Long.MIN_VALUE;
@@ -125,9 +129,19 @@ final class LedPartition {
 
     void update(RemoteStorageConfig changed, long highWatermark) {
         config = changed;
+        if (seenHighWatermark >= 0) { // before the first description, the log may not be open yet
+            observe(highWatermark);
+        }
         if (local != null && (local.highWatermark() != highWatermark || gap != null)) {
             local = null;
         }
+    }
+
+    private void observe(long highWatermark) {
+        if (seenHighWatermark >= 0 && highWatermark > seenHighWatermark) {
+            lastWriteMs = SteadyClock.nowMs();
+        }
+        seenHighWatermark = Math.max(seenHighWatermark, highWatermark);
     }
 
     TieringReport.Totals totals() {
@@ -154,7 +168,12 @@ final class LedPartition {
         RemoteLog remote = remote();
         return remote == null || local == null || describedFrom != remote.endOffset()
                 ? null
-                : new TieringPlan(remote, local, config, System.currentTimeMillis());
+                : plan(remote, local);
+    }
+
+    private TieringPlan plan(RemoteLog remote, DescribeSegments.Reply segments) {
+        long quietMs = lastWriteMs == Long.MIN_VALUE ? Long.MAX_VALUE : SteadyClock.nowMs() - lastWriteMs;
+        return new TieringPlan(remote, segments, config, System.currentTimeMillis(), quietMs);
     }
 
     /**
@@ -190,7 +209,7 @@ final class LedPartition {
                 : ask(new DescribeSegments(key, leaderEpoch, remote.endOffset()))
                         .onSuccess(reply -> {
                             if (reply.error() == Errors.NONE) {
-                                setLag(dueSegments(new TieringPlan(remote, reply, config, System.currentTimeMillis())));
+                                setLag(dueSegments(plan(remote, reply)));
                             }
                         });
     }
@@ -242,6 +261,7 @@ final class LedPartition {
         return ask(new DescribeSegments(key, leaderEpoch, from)).compose(reply -> {
             local = reply.error() == Errors.NONE ? reply : null;
             describedFrom = from;
+            observe(reply.highWatermark());
             return local == null ? refused(reply.error()) : Future.succeededFuture();
         });
     }

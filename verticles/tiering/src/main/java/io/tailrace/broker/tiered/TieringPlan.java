@@ -15,8 +15,9 @@ import java.util.List;
  *
  * @param local the leader's local segments from the end offset of {@code remote} on, so that no bytes are counted both
  *     as remote and as local
+ * @param quietMs the time since the last write to the partition
  */
-record TieringPlan(RemoteLog remote, DescribeSegments.Reply local, RemoteStorageConfig config, long nowMs) {
+record TieringPlan(RemoteLog remote, DescribeSegments.Reply local, RemoteStorageConfig config, long nowMs, long quietMs) {
     /** Returns the log start offset that {@link DeletionRule#logStart} allows. */
     long startOffset(boolean isRestoring) {
         return DeletionRule.logStart(
@@ -35,8 +36,8 @@ record TieringPlan(RemoteLog remote, DescribeSegments.Reply local, RemoteStorage
     }
 
     /**
-     * Returns the segments that are due for upload. This includes the active segment once its newest record is older
-     * than the local retention time.
+     * Returns the segments that are due for upload. This includes the active segment once its newest record and its last
+     * write are older than the local retention time. Timestamps alone would cut a backfill into tiny objects.
      */
     List<RetainedSegment> dueSegments() {
         if (config.isCopyDisabled()) {
@@ -51,9 +52,12 @@ record TieringPlan(RemoteLog remote, DescribeSegments.Reply local, RemoteStorage
                         : it)
                 .toList();
         boolean waits = config.upload().retentionMs() != 0 && !local.isDiskLow();
+        boolean isQuiet = quietMs >= config.local().retentionMs() || local.isDiskLow();
         int count = Math.max(
                 waits ? Math.min(sealed, expired(aged, config.upload())) : sealed,
-                expired(aged, new RetentionConfig(true, config.local().retentionMs(), -1)));
+                Math.min(
+                        isQuiet ? segments.size() : sealed,
+                        expired(aged, new RetentionConfig(true, config.local().retentionMs(), -1))));
         return segments.stream()
                 .limit(count)
                 .takeWhile(segment -> segment.endOffset() <= local.lastStableOffset())

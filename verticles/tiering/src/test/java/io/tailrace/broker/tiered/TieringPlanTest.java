@@ -30,6 +30,7 @@ class TieringPlanTest {
     private long localStart = 10;
     private long lastStable = 45;
     private boolean isDiskLow;
+    private long quietMs = Long.MAX_VALUE;
 
     /** KAFKA-20732 and KAFKA-17062. */
     @Test
@@ -68,6 +69,14 @@ class TieringPlanTest {
     }
 
     @Test
+    void oldTimestampsDoNotMakeTheActiveSegmentDueWhileItIsWritten() {
+        quietMs = 99;
+        assertThat(plan("local.retention.ms", "100").dueSegments()).isEqualTo(LOCAL.subList(0, 2));
+        quietMs = 100;
+        assertThat(plan("local.retention.ms", "100").dueSegments()).isEqualTo(LOCAL);
+    }
+
+    @Test
     void theCopyLagDelaysUploadsUnlessTheDiskIsLow() {
         assertThat(plan("remote.copy.lag.ms", "6500").dueSegments()).isEqualTo(LOCAL.subList(0, 1));
         assertThat(plan("remote.copy.lag.ms", "-1", "remote.copy.lag.bytes", "150")
@@ -90,7 +99,7 @@ class TieringPlanTest {
                 ConfigLayers.ofStatics(ConfigSchema.of(BrokerKeys.defineTopicDefaults(new ConfigDef())), Map.of());
         DescribeSegments.Reply local =
                 new DescribeSegments.Reply(Errors.NONE, localStart, lastStable, 45, LOCAL, isDiskLow);
-        return new TieringPlan(REMOTE, local, RemoteStorageConfig.of(layers, overrides), NOW_MS);
+        return new TieringPlan(REMOTE, local, RemoteStorageConfig.of(layers, overrides), NOW_MS, quietMs);
     }
 
     private static RemoteSpan object(long from, long to) {
