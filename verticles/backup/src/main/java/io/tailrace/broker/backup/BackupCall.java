@@ -74,8 +74,18 @@ sealed interface BackupCall {
     /**
      * @param ranges the results for the ranges that the node has started, in request order
      * @param failure the error that stopped the node early; empty if it finished or only ran out of time
+     * @param tombstoneHoldMs how long the node keeps tombstones for the backup; 0 from earlier releases
      */
-    record Uploaded(List<Reached> ranges, String failure) implements BackupCall {}
+    record Uploaded(List<Reached> ranges, String failure, long tombstoneHoldMs) implements BackupCall {
+
+        Uploaded(List<Reached> ranges, String failure) {
+            this(ranges, failure, 0);
+        }
+
+        Uploaded withHold(long holdMs) {
+            return new Uploaded(ranges, failure, holdMs);
+        }
+    }
 
     /**
      * The result of uploading one range.

@@ -110,6 +110,10 @@ final class BackupRun {
      */
     private final Map<PartitionKey, Long> endsBeforeRestart = new HashMap<>();
 
+    /** How long each leader keeps tombstones for the backup, as it has last reported. */
+    private final Map<Integer, Long> tombstoneHoldMs = new HashMap<>();
+
+    private final RecordAges ages = new RecordAges();
     private final IncidentLog incidents;
     private Verification verification;
     private String lagReason = "";
@@ -185,6 +189,7 @@ final class BackupRun {
     Optional<String> round(ClusterCut cut) throws IOException {
         boolean acceptsPartial = acceptsPartial() || cut.isPartial();
         long timeMs = nextTimeMs();
+        long cutMs = dependencies.clock().getAsLong();
         long roundMs = dependencies.steadyClock().getAsLong();
         settings.clear();
         copies.keySet()
@@ -198,6 +203,8 @@ final class BackupRun {
         missing.sort(Comparator.comparing((Wanted range) -> slow.contains(range.partition()))
                 .thenComparing(Wanted::lifetime, Comparator.reverseOrder()));
         RangeUploader.Results results = uploader.upload(missing, cut, timeMs, UPLOAD_BUDGET_MS);
+        tombstoneHoldMs.putAll(results.tombstoneHoldMs());
+        noteAges(cut, cutMs);
         Optional<String> failure = results.failures().stream().findFirst();
         if (failure.isPresent() && results.reached().isEmpty()) {
             throw new IOException(failure.get());
@@ -222,6 +229,25 @@ final class BackupRun {
             throw new IOException(failure.get());
         }
         return obstacles.values().stream().findFirst();
+    }
+
+    private void noteAges(ClusterCut cut, long cutMs) {
+        ages.retainAll(cut.bounds().keySet());
+        cut.bounds().forEach((key, bounds) -> {
+            if (isCompacted(key, cut)) {
+                ages.onCut(key, bounds, tombstonesKeptMs(key, cut), cutMs);
+            }
+        });
+    }
+
+    /** Returns how long a partition's leader keeps tombstones. Its hold counts only if it already led at the last upload. */
+    private long tombstonesKeptMs(PartitionKey key, ClusterCut cut) {
+        ClusterCut.Bounds bounds = requireNonNull(cut.bounds().get(key));
+        PartitionCopy copy = copies.get(key);
+        boolean isHeld = copy != null && !inherited.contains(key) && copy.checkedEpoch() == bounds.leaderEpoch();
+        return Math.max(
+                settings(key, cut).compaction().deleteRetentionMs(),
+                isHeld ? tombstoneHoldMs.getOrDefault(bounds.leader(), 0L) : 0);
     }
 
     private void writePoint(ClusterCut cut, Map<PartitionKey, String> obstacles, long timeMs) throws IOException {
@@ -413,10 +439,11 @@ final class BackupRun {
             noteDivergence(key);
             return true;
         }
-        long keptMs = settings(key, cut).compaction().deleteRetentionMs();
+        long keptMs = tombstonesKeptMs(key, cut);
         if (reached.compactedAt() >= 0 && mayLackTombstones(key, copy, keptMs)) {
             long maxPointGapMs = dependencies.rules().maxPointGapMs();
-            if (keptMs <= maxPointGapMs) {
+            int leader = requireNonNull(cut.bounds().get(key)).leader();
+            if (keptMs <= maxPointGapMs && tombstoneHoldMs.getOrDefault(leader, 0L) == 0) {
                 incidents.add(new Incident(Incident.Kind.COPIED_REPEATEDLY, key.topic(), 0, maxPointGapMs, lastTimeMs));
             }
             return true;
@@ -478,7 +505,12 @@ final class BackupRun {
             if (rewrite.isFill() && rewrite.isDone()) {
                 nextFillMs = Long.MIN_VALUE; // more objects may be back
             }
-            if (rewrite.isInvalidatedBy(reached)) {
+            if (rewrite.isInvalidatedBy(reached)
+                    && !ages.areYoung(
+                            key,
+                            rewrite.from(),
+                            tombstonesKeptMs(key, cut),
+                            dependencies.clock().getAsLong())) {
                 copies.computeIfPresent(key, (same, copy) -> rewrite.abandoned(copy));
             } else if (rewrite.isDone() || (reached.error() == Errors.NONE && rewrite.next() < rewrite.to())) {
                 rewrites.put(key, rewrite);

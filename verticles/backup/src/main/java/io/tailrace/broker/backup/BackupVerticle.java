@@ -15,6 +15,7 @@ import io.tailrace.cluster.bus.Addresses;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.TransactionReply;
+import io.tailrace.cluster.config.TombstoneHold;
 import io.tailrace.cluster.transaction.TransactionRequest;
 import io.tailrace.protocol.BackupProtocol;
 import io.vertx.core.Future;
@@ -308,7 +309,8 @@ public final class BackupVerticle extends VerticleBase {
             if (!request.ranges().isEmpty()) { // SecretChange sends empty requests
                 saved.onUploaded(request, uploaded);
             }
-            return uploaded;
+            return uploaded.withHold(
+                    TombstoneHold.ms(services.layers().apply(services.metadata().image())));
         });
     }
 

@@ -33,8 +33,9 @@ record RangeUploader(BackupFolder folder, BackupNodes nodes) {
     /**
      * @param reached the result for each partition whose upload a leader has started
      * @param failures one for each node that stopped because of an error
+     * @param tombstoneHoldMs that of each node that has responded
      */
-    record Results(Map<PartitionKey, Reached> reached, List<String> failures) {}
+    record Results(Map<PartitionKey, Reached> reached, List<String> failures, Map<Integer, Long> tombstoneHoldMs) {}
 
     /** Has each leader upload its ranges in list order, for about {@code budgetMs}. */
     Results upload(List<Wanted> ranges, ClusterCut cut, long timeMs, long budgetMs) {
@@ -44,7 +45,7 @@ record RangeUploader(BackupFolder folder, BackupNodes nodes) {
                         node -> new UploadRanges(folder.name(), timeMs, budgetMs, new ArrayList<>()))
                 .ranges()
                 .add(range));
-        Results results = new Results(new HashMap<>(), new ArrayList<>());
+        Results results = new Results(new HashMap<>(), new ArrayList<>(), new HashMap<>());
         nodes.ask(calls, TIMEOUT_MS).forEach((node, response) -> {
             Uploaded uploaded = response instanceof BackupCall.Declined declined
                     ? new Uploaded(List.of(), declined.reason())
@@ -52,6 +53,7 @@ record RangeUploader(BackupFolder folder, BackupNodes nodes) {
             Iterator<Wanted> asked = requireNonNull(calls.get(node)).ranges().iterator();
             uploaded.ranges()
                     .forEach(reached -> results.reached().put(asked.next().partition(), reached));
+            results.tombstoneHoldMs().put(node, uploaded.tombstoneHoldMs());
             if (!uploaded.failure().isEmpty()) {
                 results.failures().add("node " + node + ": " + uploaded.failure());
             }

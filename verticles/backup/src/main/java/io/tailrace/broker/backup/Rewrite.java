@@ -30,7 +30,7 @@ record Rewrite(long from, long to, int level, long begunMs, List<Extent> uploade
 
     /**
      * Limits the number of small extents of a compacted log, by charging each this fraction of {@code slackBytes}.
-     * Extents cannot be merged once their offsets have been compacted, so they would otherwise accumulate.
+     * Old extents cannot be merged once their offsets have been compacted, so they would otherwise accumulate.
      */
     private static final int EXTENTS_PER_SLACK = 128;
 
@@ -131,8 +131,8 @@ record Rewrite(long from, long to, int level, long begunMs, List<Extent> uploade
     }
 
     /**
-     * Returns true if this partial rewrite must be discarded, because its range has been compacted. It might then lack
-     * tombstones or transaction markers that apply to records in earlier extents.
+     * Returns true if this partial rewrite has met a compacted range. Unless its records are young ({@link RecordAges}), it might then lack
+     * tombstones or transaction markers that apply to records in earlier extents, and must be discarded.
      */
     boolean isInvalidatedBy(Reached reached) {
         return level != Extent.FINAL && !isFill() && reached.compactedAt() >= 0;

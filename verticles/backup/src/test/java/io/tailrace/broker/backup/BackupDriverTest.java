@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.backup.format.Catalog;
 import io.tailrace.broker.backup.format.Incident;
+import io.tailrace.broker.backup.format.PartitionCopy;
 import io.tailrace.broker.backup.format.PointName;
 import java.io.IOException;
 import java.util.List;
@@ -12,6 +13,8 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Each fault of the store or of a log shows in the state, and the backup recovers from it. */
 final class BackupDriverTest {
@@ -187,6 +190,50 @@ final class BackupDriverTest {
         next(cluster);
 
         assertThat(incidents()).singleElement().asString().contains("the topic c ", "Raise its delete.retention.ms");
+    }
+
+    @Test
+    void continuesTheCopyOfATopicWhoseLeaderHoldsItsTombstones() throws IOException {
+        cluster.deleteRetentionMs = 100;
+        cluster.tombstoneHoldMs = 300_000;
+        long begunMs = compactedCopy(cluster).begunMs();
+
+        overwriteAndCompact();
+        assertThat(next(cluster)).isEmpty();
+        assertThat(compactedCopy(cluster).begunMs()).isEqualTo(begunMs);
+
+        overwriteAndCompact();
+        nowMs += cluster.tombstoneHoldMs;
+        next(cluster);
+        assertThat(next(cluster)).isEmpty();
+        assertThat(compactedCopy(cluster).begunMs()).as("after a longer pause").isGreaterThan(begunMs);
+        assertThat(incidents()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"86400000, true", "60000, false"})
+    void mergesCompactedExtentsOnlyWhileTheyHaveAllTheirTombstones(long deleteRetentionMs, boolean merges)
+            throws IOException {
+        ModelCluster roomy = new ModelCluster(logs, store, random, () -> nowMs, RETENTION_MS, 16 << 20);
+        roomy.deleteRetentionMs = deleteRetentionMs;
+
+        for (int i = 0; i < 34; i++) {
+            overwriteAndCompact();
+            assertThat(next(roomy)).isEmpty();
+        }
+
+        assertThat(compactedCopy(roomy).extents().stream().anyMatch(it -> it.level() > 0)).isEqualTo(merges);
+        assertThat(roomy.restore("c")).containsAll(logs.expected().get(logs.key("c")).entries());
+    }
+
+    private void overwriteAndCompact() {
+        logs.appendToAll();
+        logs.appendToAll();
+        logs.compact("c");
+    }
+
+    private PartitionCopy compactedCopy(ModelCluster of) throws IOException {
+        return of.newestPoint().catalog().copies().get(logs.key("c"));
     }
 
     @Test

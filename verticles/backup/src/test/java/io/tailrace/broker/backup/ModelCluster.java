@@ -37,6 +37,7 @@ final class ModelCluster implements BackupDriver.Host {
 
     BackupState state = BackupState.STARTING;
     long deleteRetentionMs = 86_400_000;
+    long tombstoneHoldMs;
 
     /** The part of the wall clock's time that the steady clock has not followed. */
     long clockStepMs;
@@ -48,6 +49,11 @@ final class ModelCluster implements BackupDriver.Host {
     private VerifyPass pass;
 
     ModelCluster(ModelLogs logs, ObjectStore store, Random random, LongSupplier clock, long retentionMs) {
+        this(logs, store, random, clock, retentionMs, 500);
+    }
+
+    ModelCluster(
+            ModelLogs logs, ObjectStore store, Random random, LongSupplier clock, long retentionMs, long slackBytes) {
         this.logs = logs;
         this.store = store;
         this.random = random;
@@ -57,7 +63,7 @@ final class ModelCluster implements BackupDriver.Host {
                 this::logConfig,
                 clock,
                 () -> clock.getAsLong() - clockStepMs,
-                500);
+                slackBytes);
         restart();
     }
 
@@ -82,7 +88,7 @@ final class ModelCluster implements BackupDriver.Host {
     private Map<Integer, BackupCall> ask(Map<Integer, ? extends BackupCall> calls, long timeoutMs) {
         Map<Integer, BackupCall> responses = new TreeMap<>();
         calls.forEach((node, call) -> responses.put(
-                node, new ExtentCopier(folder(), logs, random, () -> true, 500).copy((BackupCall.UploadRanges) call)));
+                node, new ExtentCopier(folder(), logs, random, () -> true, 500).copy((BackupCall.UploadRanges) call).withHold(tombstoneHoldMs)));
         return responses;
     }
 

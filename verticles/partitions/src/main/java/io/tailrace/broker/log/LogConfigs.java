@@ -3,6 +3,7 @@ package io.tailrace.broker.log;
 
 import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.config.RemoteStorageConfig;
+import io.tailrace.cluster.config.TombstoneHold;
 import io.tailrace.cluster.config.TopicConfigs;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.RemoteImage;
@@ -62,12 +63,13 @@ final class LogConfigs {
     }
 
     private LogConfig parse(ClusterImage image, TopicImage topic) {
-        LogConfig config = TopicConfigs.logConfig(layers.apply(image), topic.configs());
+        ConfigLayers node = layers.apply(image);
+        LogConfig config = TombstoneHold.applyTo(TopicConfigs.logConfig(node, topic.configs()), node);
         if (config.segments().preallocated()) {
             LOG.warn("topic={}: preallocate does nothing, segments take their space as they are written", topic.name());
         }
         return isTiered(topic)
-                ? RemoteStorageConfig.of(layers.apply(image), topic.configs()).localLog(config)
+                ? RemoteStorageConfig.of(node, topic.configs()).localLog(config)
                 : config;
     }
 
