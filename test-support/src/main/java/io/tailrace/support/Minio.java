@@ -150,6 +150,12 @@ public final class Minio implements AutoCloseable {
         body(send("PUT", "/" + bucket, "", new byte[0]));
     }
 
+    /** Makes a bucket keep old versions, so that a deletion only adds a marker. */
+    public void enableVersions(String bucket) throws IOException, InterruptedException {
+        String setting = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
+        body(send("PUT", "/" + bucket, "versioning=", setting.getBytes(UTF_8)));
+    }
+
     /** Returns the size of each object in the bucket, by key. */
     public SortedMap<String, Long> list(String bucket) throws IOException, InterruptedException {
         SortedMap<String, Long> sizes = new TreeMap<>();

@@ -23,6 +23,10 @@ final class StoreKeys {
     private static final Pattern BUCKET = Pattern.compile("(?i)s3://([a-z0-9._-]+)(?:/+(.*?))?/*");
 
     final Key<Optional<String>> to;
+
+    /** The prefix of the bucket's keys. */
+    private final String s3;
+
     private final Key<Optional<String>> endpoint;
     private final Key<String> region;
     private final Key<Optional<String>> keyId;
@@ -32,7 +36,7 @@ final class StoreKeys {
 
     /** @param doc the documentation of the key {@code <prefix>.to}, which holds the store's address */
     StoreKeys(String prefix, String doc) {
-        String s3 = prefix + ".s3.";
+        s3 = prefix + ".s3.";
         to = Key.optional(prefix + ".to", "a directory, or s3://BUCKET/PREFIX", doc);
         endpoint = Key.matching(
                 s3 + "endpoint",
@@ -134,7 +138,7 @@ final class StoreKeys {
             return () -> login;
         }
         return () ->
-                file.isPresent() ? S3Login.fromFile(Path.of(file.get())) : S3Login.fromEnvironment(System.getenv());
+                file.isPresent() ? S3Login.fromFile(Path.of(file.get()), s3) : S3Login.fromEnvironment(System.getenv(), s3);
     }
 
     /** Splits a list of secrets. Only line breaks separate them, because a secret may contain commas and spaces. */

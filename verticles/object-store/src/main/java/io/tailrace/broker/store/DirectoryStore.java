@@ -6,9 +6,12 @@ import static java.util.Objects.requireNonNull;
 import io.tailrace.log.disk.SyncedFile;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -27,6 +30,7 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -128,6 +132,19 @@ public final class DirectoryStore implements ObjectStore {
             names.add(String.valueOf(files.next().getFileName()));
         }
         return names;
+    }
+
+    @Override
+    public boolean hasObjects(String folder) throws IOException {
+        return call(() -> {
+            try (Stream<Path> files = Files.walk(root.resolve(folder), FileVisitOption.FOLLOW_LINKS)) {
+                return files.anyMatch(file -> !Files.isDirectory(file));
+            } catch (NoSuchFileException missing) {
+                return false;
+            } catch (AccessDeniedException | UncheckedIOException unreadable) {
+                return true; // whoever opens the folder reports the cause, and other folders stay usable
+            }
+        });
     }
 
     @Override

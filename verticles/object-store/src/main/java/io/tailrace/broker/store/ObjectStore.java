@@ -51,6 +51,11 @@ public interface ObjectStore extends AutoCloseable {
     /** Passes the names of the objects and folders directly in a folder, in any order. The empty name is the top of the store. */
     void list(String folder, Consumer<String> leaves) throws IOException;
 
+    /** Returns false if there is no object below a folder. {@link #list} may still name a folder whose objects were deleted. */
+    default boolean hasObjects(String folder) throws IOException {
+        return true;
+    }
+
     /** Succeeds if the object does not exist. */
     void delete(String name) throws IOException;
 

@@ -24,13 +24,15 @@ final class RoleLogin implements S3Login.Source {
     private static final Duration PAUSE = Duration.ofSeconds(30);
 
     private final Issuer issuer;
+    private final StoreAddress store;
     private final InstantSource clock;
 
     private AwsRole.@Nullable Lease lease;
     private Instant asked = Instant.EPOCH;
 
-    RoleLogin(Issuer issuer, InstantSource clock) {
+    RoleLogin(Issuer issuer, StoreAddress store, InstantSource clock) {
         this.issuer = issuer;
+        this.store = store;
         this.clock = clock;
     }
 
@@ -45,7 +47,7 @@ final class RoleLogin implements S3Login.Source {
             try {
                 lease = issuer.lease();
             } catch (IOException failed) {
-                LOG.warn("the backup's credentials expire at {}: {}", lease.end(), failed.getMessage());
+                LOG.warn("the credentials for {} expire at {}: {}", store, lease.end(), failed.getMessage());
             }
             asked = clock.instant();
         }

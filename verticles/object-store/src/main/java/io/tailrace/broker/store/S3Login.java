@@ -2,6 +2,7 @@
 package io.tailrace.broker.store;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -18,22 +19,26 @@ public record S3Login(String keyId, String secretKey, String sessionToken) {
         S3Login get() throws IOException;
     }
 
-    /** Reads the credentials from the environment variables that AWS's own tools use. */
-    public static S3Login fromEnvironment(Map<String, String> variables) throws IOException {
+    /**
+     * Reads the credentials from the environment variables that AWS's own tools use.
+     *
+     * @param prefix that of the store's configuration keys, such as {@code backup.s3.}, for messages
+     */
+    public static S3Login fromEnvironment(Map<String, String> variables, String prefix) throws IOException {
         return of(
                 variables,
-                "no credentials for the bucket: set backup.s3.access.key.id and backup.s3.secret.access.key,"
-                        + " or backup.s3.credentials.file, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY;"
-                        + " on EC2, set backup.s3.instance.role=true");
+                "no credentials for the bucket: set " + prefix + "access.key.id and " + prefix + "secret.access.key, or "
+                        + prefix + "credentials.file, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; on EC2, set "
+                        + prefix + "instance.role=true");
     }
 
     /** Reads the credentials from the profile {@code default} of a file in the format of AWS's {@code credentials}. */
-    public static S3Login fromFile(Path file) throws IOException {
+    public static S3Login fromFile(Path file, String prefix) throws IOException {
         List<String> lines;
         try {
-            lines = Files.readAllLines(file);
+            lines = Files.readAllLines(file, StandardCharsets.ISO_8859_1); // only comments can have more than ASCII
         } catch (IOException unreadable) {
-            throw new IOException("backup.s3.credentials.file: " + Deadlines.reason(unreadable), unreadable);
+            throw new IOException(prefix + "credentials.file: " + Deadlines.reason(unreadable), unreadable);
         }
         Map<String, String> values = new HashMap<>();
         boolean isDefault = true;

@@ -33,9 +33,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -49,8 +51,8 @@ import software.amazon.awssdk.utils.http.SdkHttpUtils;
 
 /**
  * Objects in a bucket of an S3-compatible server, addressed by path. An object is one PUT, from a local file, so it needs little memory and
- * leaves no parts behind. Reads, listings and deletions are retried after any failure. A PUT is sent again, with the same bytes, only if
- * the server has rejected its checksum or asks for a retry.
+ * leaves no parts behind. Requests are retried after any failure. Only a PUT that has timed out is not, because its
+ * bytes may still be on their way.
  */
 final class S3Store implements ObjectStore {
 
@@ -62,8 +64,8 @@ final class S3Store implements ObjectStore {
     private static final int MAX_XML_BYTES = 4 << 20;
     private static final int MAX_CONNECTIONS = 16;
 
-    /** Below the idle timeouts of servers, so that no request goes out on a connection that is being closed. */
-    private static final int KEEP_ALIVE_S = 10;
+    /** Below the idle timeouts of servers, about 6 s for S3, so that no request goes out on a connection that is being closed. */
+    private static final int KEEP_ALIVE_S = 4;
 
     private final StoreAddress.InBucket address;
     private final long timeoutMs;
@@ -81,7 +83,7 @@ final class S3Store implements ObjectStore {
                 new PoolOptions().setHttp1MaxSize(MAX_CONNECTIONS));
         this.login = address.role()
                 .<S3Login.Source>map(
-                        role -> new RoleLogin(() -> role.lease(this::askForLogin, deadlines, timeoutMs), clock))
+                        role -> new RoleLogin(() -> role.lease(this::askForLogin, deadlines, timeoutMs), address, clock))
                 .orElse(address.login());
     }
 
@@ -128,17 +130,7 @@ final class S3Store implements ObjectStore {
         Map<String, String> headers = Map.of(
                 "content-length", Long.toString(file.size()),
                 "content-md5", Base64.getEncoder().encodeToString(md5));
-        SdkHttpRequest request = request("PUT", name, Map.of(), headers);
-        S3Response response = exchange(request, file, MAX_XML_BYTES);
-        for (int attempt = 1; attempt < ATTEMPTS && (isBadDigest(response) || response.isTransient()); attempt++) {
-            if (isBadDigest(response)) {
-                LOG.warn("{}{} was damaged on its way to {}; sending it again", address, name, address.endpoint());
-            } else {
-                backOff(attempt);
-            }
-            response = exchange(request, file, MAX_XML_BYTES);
-        }
-        require(response);
+        require(retried(request("PUT", name, Map.of(), headers), file, MAX_XML_BYTES));
     }
 
     private static boolean isBadDigest(S3Response response) {
@@ -172,21 +164,36 @@ final class S3Store implements ObjectStore {
 
     @Override
     public void list(String folder, Consumer<String> leaves) throws IOException {
+        list(folder, Map.of("delimiter", "/"), name -> {
+            leaves.accept(name.replace("/", ""));
+            return false;
+        });
+    }
+
+    /** In a bucket with versions, MinIO lists a folder that has only delete markers, unless the listing has no delimiter. */
+    @Override
+    public boolean hasObjects(String folder) throws IOException {
+        return list(folder, Map.of("max-keys", "1"), name -> !name.endsWith("/"));
+    }
+
+    /** Passes the names below a folder to {@code isWanted} until it returns true. Returns false if it never does. */
+    private boolean list(String folder, Map<String, String> options, Predicate<String> isWanted) throws IOException {
         String prefix = address.prefix() + (folder.isEmpty() ? "" : folder + "/");
-        Map<String, String> query = new HashMap<>(Map.of("list-type", "2", "delimiter", "/", "prefix", prefix));
+        Map<String, String> query = new HashMap<>(options);
+        query.putAll(Map.of("list-type", "2", "prefix", prefix));
         while (true) {
             Map<String, List<String>> page = require(retried(request("GET", "", query, Map.of()), MAX_XML_BYTES))
                     .elements();
             if (!page.containsKey("ListBucketResult")) {
                 throw new IOException(address.endpoint() + " does not list a bucket as an S3 server does");
             }
-            Stream.of("Key", "Prefix")
+            boolean isFound = Stream.of("Key", "Prefix")
                     .flatMap(element -> page.getOrDefault(element, List.of()).stream())
                     .filter(name -> name.startsWith(prefix) && name.length() > prefix.length())
-                    .forEach(name ->
-                            leaves.accept(name.substring(prefix.length()).replace("/", "")));
-            if (!page.getOrDefault("IsTruncated", List.of()).contains("true")) {
-                return;
+                    .map(name -> name.substring(prefix.length()))
+                    .anyMatch(isWanted);
+            if (isFound || !page.getOrDefault("IsTruncated", List.of()).contains("true")) {
+                return isFound;
             }
             String token = String.join("", page.getOrDefault("NextContinuationToken", List.of()));
             if (token.isEmpty() || token.equals(query.put("continuation-token", token))) {
@@ -244,14 +251,21 @@ final class S3Store implements ObjectStore {
     }
 
     private S3Response retried(SdkHttpRequest request, int maxBytes) throws IOException {
+        return retried(request, null, maxBytes);
+    }
+
+    private S3Response retried(SdkHttpRequest request, @Nullable FileChannel body, int maxBytes) throws IOException {
         for (int attempt = 1; ; attempt++) {
             try {
-                S3Response response = exchange(request, null, maxBytes);
-                if (!response.isTransient() || attempt == ATTEMPTS) {
+                S3Response response = exchange(request, body, maxBytes);
+                if (attempt == ATTEMPTS || !(response.isTransient() || isBadDigest(response))) {
                     return response;
                 }
+                if (isBadDigest(response)) {
+                    LOG.warn("{} was damaged on its way to {}; sending it again", request.encodedPath(), address.endpoint());
+                }
             } catch (IOException failed) {
-                if (attempt == ATTEMPTS) {
+                if (attempt == ATTEMPTS || (body != null && failed.getCause() instanceof TimeoutException)) {
                     throw failed;
                 }
             }

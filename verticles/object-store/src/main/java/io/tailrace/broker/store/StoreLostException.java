@@ -10,7 +10,6 @@ public final class StoreLostException extends IOException {
     private static final long serialVersionUID = 1L;
 
     StoreLostException(Path folder) {
-        super(folder + " has disappeared. Mount its file system again. If the backup is lost, begin a new one with:"
-                + " tailrace backup new");
+        super(folder + " has disappeared. Mount its file system again.");
     }
 }

@@ -165,6 +165,51 @@ final class ObjectStoreTest {
     }
 
     @Test
+    void repeatsAnUploadAfterAClosedConnectionOrTheServersTimeout() throws IOException {
+        SmallBucket bucket = new SmallBucket(vertx);
+        try (ObjectStore store = open(bucket.endpoint, "bucket", PATIENCE_MS)) {
+            bucket.toCut.set(1);
+            bucket.toTimeOut.set(1);
+            write(store, "x", new byte[] {7});
+            assertThat(bucket.puts).hasValue(3);
+            assertThat(read(store, "x", 0, 1)).containsExactly(7);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"directory", "bucket"})
+    void aFolderHasNoObjectsAfterTheirDeletion(String kind) throws IOException {
+        try (ObjectStore store = open(kind)) {
+            write(store, "a/data/x", new byte[1]);
+            write(store, "ab/x", new byte[1]);
+            assertThat(store.hasObjects("a")).isTrue();
+            store.delete("a/data/x");
+            assertThat(store.hasObjects("a")).isFalse();
+            assertThat(store.hasObjects("never")).isFalse();
+        }
+    }
+
+    @Test
+    void aFolderWithOnlyDeleteMarkersHasNoObjects() throws Exception {
+        try (Minio minio = Minio.start(dir.resolve("minio"))) {
+            minio.createBucket("bucket");
+            minio.enableVersions("bucket");
+            S3Login login = new S3Login(Minio.ACCESS_KEY, Minio.SECRET_KEY, "");
+            var address = new StoreAddress.InBucket(URI.create(minio.endpoint()), "us-east-1", "bucket", "", () -> login);
+            try (ObjectStore store = address.open(vertx, PATIENCE_MS, dir)) {
+                for (String name : List.of("old/data/a", "old/points/b", "used/data/a", "used/data/b", "used/points/c")) {
+                    write(store, name, new byte[1]);
+                    if (!name.endsWith("c")) {
+                        store.delete(name);
+                    }
+                }
+                assertThat(store.hasObjects("old")).isFalse();
+                assertThat(store.hasObjects("used")).isTrue();
+            }
+        }
+    }
+
+    @Test
     void repeatsAnUploadThatWasDamagedOnItsWay() throws IOException {
         SmallBucket bucket = new SmallBucket(vertx);
         try (ObjectStore store = open(bucket.endpoint, "bucket", PATIENCE_MS)) {
@@ -253,7 +298,9 @@ final class ObjectStoreTest {
         Path file = Files.writeString(
                 dir.resolve("credentials"),
                 "[default]\r\naws_access_key_id = a\r\naws_secret_access_key=b=\r\naws_session_token = c\r\n[other]\r\naws_access_key_id = x\r\n");
-        assertThat(S3Login.fromFile(file)).isEqualTo(new S3Login("a", "b=", "c"));
-        assertThatThrownBy(() -> S3Login.fromEnvironment(Map.of())).hasMessageContaining("no credentials");
+        assertThat(S3Login.fromFile(file, "backup.s3.")).isEqualTo(new S3Login("a", "b=", "c"));
+        assertThatThrownBy(() -> S3Login.fromEnvironment(Map.of(), "remote.storage.s3."))
+                .hasMessageContaining("no credentials for the bucket: set remote.storage.s3.access.key.id")
+                .hasMessageNotContaining("backup");
     }
 }

@@ -131,7 +131,7 @@ final class RoleLoginTest {
 
     private S3Store open(String kind, long timeoutMs) {
         Optional<AwsRole> role = AwsRole.find(variables(kind), "us-east-1", true);
-        S3Login.Source none = () -> S3Login.fromEnvironment(Map.of());
+        S3Login.Source none = () -> S3Login.fromEnvironment(Map.of(), "backup.s3.");
         var address = new StoreAddress.InBucket(bucket.endpoint, "us-east-1", "bucket", "", none, role);
         return new S3Store(vertx, address, timeoutMs, dir, () -> now);
     }

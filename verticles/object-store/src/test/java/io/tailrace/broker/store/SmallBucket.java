@@ -28,6 +28,8 @@ final class SmallBucket {
     final AtomicInteger toFail = new AtomicInteger();
     final AtomicInteger connections = new AtomicInteger();
     final AtomicInteger toDamage = new AtomicInteger();
+    final AtomicInteger toCut = new AtomicInteger();
+    final AtomicInteger toTimeOut = new AtomicInteger();
     final URI endpoint;
     volatile boolean hangs;
     volatile String login;
@@ -56,6 +58,10 @@ final class SmallBucket {
         }
         if (toFail.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
             reject(request, 503, "SlowDown");
+        } else if (toCut.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+            request.connection().close();
+        } else if (toTimeOut.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+            reject(request, 400, "RequestTimeout");
         } else if (!path[1].equals("bucket")) {
             reject(request, 404, "NoSuchBucket");
         } else if (path.length == 2) {
@@ -121,7 +127,7 @@ final class SmallBucket {
         String prefix = request.getParam("prefix");
         List<String> rest = objects.keySet().stream()
                 .filter(name -> name.startsWith(prefix))
-                .map(name -> name.indexOf('/', prefix.length()) < 0
+                .map(name -> name.indexOf('/', prefix.length()) < 0 || request.getParam("delimiter") == null
                         ? name
                         : name.substring(0, name.indexOf('/', prefix.length()) + 1))
                 .distinct()

@@ -44,6 +44,13 @@ public record StoreCatalog(ObjectStore store, TieringSettings settings) {
                 folders.add(name);
             }
         });
+        // The cluster's own folder stays, because it is a problem if that one is empty.
+        String ownFolder = own.map(id -> ClusterFolder.PREFIX + id).orElse("");
+        for (String name : List.copyOf(folders)) {
+            if (!name.equals(ownFolder) && !store.hasObjects(name)) {
+                folders.remove(name);
+            }
+        }
         if (folders.isEmpty() && !query.folder().isEmpty()) {
             throw new IOException(settings.address() + " has no folder " + query.folder());
         }
@@ -68,7 +75,7 @@ public record StoreCatalog(ObjectStore store, TieringSettings settings) {
         }
         return new StoreListing(
                 settings.address().toString(),
-                own.map(id -> ClusterFolder.PREFIX + id).orElse(""),
+                ownFolder,
                 List.copyOf(folders),
                 topics,
                 partitions,

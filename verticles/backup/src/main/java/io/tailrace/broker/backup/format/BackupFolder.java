@@ -61,11 +61,17 @@ public record BackupFolder(ObjectStore store, String name, StoreKey key) {
         return new BackupFolder(store, id + "-" + key.fingerprint(), key);
     }
 
-    /** Returns the sorted names of the folders in a store. */
+    /** Returns the sorted names of the folders in a store that have objects. */
     public static List<String> names(ObjectStore store) throws IOException {
         List<String> all = new ArrayList<>();
         store.list("", all::add);
-        return all.stream().filter(NAME.asMatchPredicate()).sorted().toList();
+        List<String> used = new ArrayList<>();
+        for (String name : all) {
+            if (NAME.matcher(name).matches() && store.hasObjects(name)) {
+                used.add(name);
+            }
+        }
+        return used.stream().sorted().toList();
     }
 
     /** Opens one of the {@link #names}; returns empty if it was written with another secret. */
