@@ -46,6 +46,7 @@ final class ListenerSettings {
         ConnectionLimits usual = ConnectionLimits.defaults();
         return new ConnectionLimits(
                 maxConnections(network),
+                network.maxConnectionsOfListeners(),
                 network.maxConnectionsPerIp(),
                 network.maxConnectionsPerIpOverrides(),
                 network.idleMs(),

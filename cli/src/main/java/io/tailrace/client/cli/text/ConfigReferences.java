@@ -2,6 +2,9 @@
 package io.tailrace.client.cli.text;
 
 import java.io.IOException;
+import java.io.Reader;
+import java.io.StringReader;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -100,7 +103,13 @@ public final class ConfigReferences {
         String key = PROVIDERS + "." + name + ".class";
         String type = settings.getOrDefault(key, CLASSES.getOrDefault(name, "")).strip();
         if (type.equals(CLASSES.get("file"))) {
-            return new FileConfigProvider();
+            return new FileConfigProvider() {
+                /** Kafka's provider reads only UTF-8 without a byte-order mark. */
+                @Override
+                protected Reader reader(Path file) throws IOException {
+                    return new StringReader(TextFile.read(file).text());
+                }
+            };
         } else if (type.equals(CLASSES.get("env"))) {
             return new EnvVarConfigProvider(environment);
         } else if (type.equals(CLASSES.get("directory"))) {

@@ -138,8 +138,11 @@ public final class Gatekeeper {
     }
 
     private Optional<Passwords> passwords(ListenerAddress listener) {
-        return Optional.ofNullable(config.get().sasl().get(listener.name()))
-                .map(sasl -> new Passwords(metadata, sasl.users()));
+        Supplier<Optional<Sasl>> sasl =
+                () -> Optional.ofNullable(config.get().sasl().get(listener.name()));
+        return sasl.get()
+                .map(any -> new Passwords(
+                        metadata, () -> sasl.get().map(Sasl::users).orElse(Map.of())));
     }
 
     /** Creates the authenticators for a listener's connections. */
@@ -153,7 +156,7 @@ public final class Gatekeeper {
                                 sasl.mechanisms(),
                                 sasl.issuer().map(this::tokensOf),
                                 sasl.kerberos(),
-                                sasl.longestLoginMs()),
+                                sasl.maxReauthMs()),
                         passwords(listener).orElseThrow(),
                         delegationTokens,
                         audit);

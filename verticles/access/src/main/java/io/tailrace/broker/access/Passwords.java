@@ -8,6 +8,7 @@ import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.apache.kafka.common.security.scram.ScramCredential;
@@ -19,9 +20,9 @@ import org.apache.kafka.common.security.scram.internals.ScramMechanism;
  * Verifies passwords against the SCRAM credentials in the cluster's metadata and, for PLAIN, against the users in this
  * node's configuration.
  *
- * @param configured the configured passwords by user
+ * @param configured returns the configured passwords by user, which may change while the node runs
  */
-record Passwords(MetadataView metadata, Map<String, String> configured) {
+record Passwords(MetadataView metadata, Supplier<Map<String, String>> configured) {
 
     /** The delay before a refusal, which slows down guessing. Kafka's {@code connection.failed.authentication.delay.ms}. */
     static final long REFUSAL_DELAY_MS = 100;
@@ -47,7 +48,7 @@ record Passwords(MetadataView metadata, Map<String, String> configured) {
         return Arrays.stream(ScramMechanism.values())
                 .flatMap(mechanism -> scram(user, mechanism).stream())
                 .findFirst()
-                .filter(kept -> !configured.containsKey(user))
+                .filter(kept -> !configured.get().containsKey(user))
                 .map(kept -> {
                     try {
                         Mac mac = Mac.getInstance(MAC_ALGORITHM);
@@ -62,7 +63,7 @@ record Passwords(MetadataView metadata, Map<String, String> configured) {
 
     /** Verifies a password. It takes milliseconds of CPU, so do not call it on an event loop. */
     boolean matches(String user, String password) {
-        String known = configured.get(user);
+        String known = configured.get().get(user);
         if (known != null) {
             return MessageDigest.isEqual(bytes(known), bytes(password));
         }
@@ -92,6 +93,6 @@ record Passwords(MetadataView metadata, Map<String, String> configured) {
     /** Omits the passwords. */
     @Override
     public String toString() {
-        return "Passwords" + configured.keySet();
+        return "Passwords" + configured.get().keySet();
     }
 }

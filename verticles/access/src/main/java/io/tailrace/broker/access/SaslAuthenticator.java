@@ -13,6 +13,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import javax.security.auth.callback.Callback;
@@ -104,13 +105,13 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
      *
      * @param tokens the check for tokens, if the listener accepts any
      * @param kerberos the service's identity, if the listener accepts Kerberos tickets
-     * @param longestLoginMs the maximum session lifetime, or 0 for no limit
+     * @param maxReauthMs the maximum session lifetime by mechanism, or 0 for no limit
      */
     record Terms(
             List<String> mechanisms,
             Optional<TokenCheck> tokens,
             Optional<KerberosConfig> kerberos,
-            long longestLoginMs) {}
+            Map<String, Long> maxReauthMs) {}
 
     SaslAuthenticator(
             Vertx vertx,
@@ -261,7 +262,8 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
 
     /** Starts the session. Returns its lifetime in milliseconds, or 0 if it never expires. */
     private long startSession(SaslServer complete) {
-        long lifetimeMs = terms.longestLoginMs() > 0 ? terms.longestLoginMs() : Long.MAX_VALUE;
+        long maxMs = Objects.requireNonNull(terms.maxReauthMs().get(complete.getMechanismName()));
+        long lifetimeMs = maxMs > 0 ? maxMs : Long.MAX_VALUE;
         if (complete.getNegotiatedProperty(SaslInternalConfigs.CREDENTIAL_LIFETIME_MS_SASL_NEGOTIATED_PROPERTY_KEY)
                 instanceof Long endMs) {
             lifetimeMs = Math.min(lifetimeMs, Math.max(1, endMs - System.currentTimeMillis()));

@@ -52,7 +52,8 @@ public record BrokerConfig(
         BrokerConfig changed =
                 new ConfigLoader().loaded(this).runTime(setAtRunTime).load();
         List<String> news = changed.warnings.stream()
-                .filter(line -> line.contains(" from " + ConfigLoader.AT_RUN_TIME + " "))
+                .filter(line -> line.contains(" from " + ConfigLoader.AT_RUN_TIME + " ")
+                        || setAtRunTime.keySet().stream().anyMatch(key -> line.startsWith(key + " ")))
                 .toList();
         return new BrokerConfig(
                 changed.node,

@@ -72,12 +72,16 @@ public final class ConfigLoader {
     static final String AT_RUN_TIME = "kafka-configs.sh";
 
     /** Keys that are dynamic in Kafka, but that Tailrace reads only at startup. */
-    private static final Set<String> READ_AT_START =
-            Set.of("producer.id.expiration.ms", "group.consumer.assignment.interval.ms");
+    private static final Set<String> READ_AT_START = Set.of(
+            "producer.id.expiration.ms",
+            "group.consumer.assignment.interval.ms",
+            "group.share.assignment.interval.ms",
+            "group.streams.assignment.interval.ms");
 
     private final List<ConfigSource> sources = new ArrayList<>();
     private final Map<String, String> written = new TreeMap<>();
     private final Set<String> files = new HashSet<>();
+    private final List<String> fileWarnings = new ArrayList<>();
 
     /** The variable that has set each key, if any. */
     private final Map<String, String> variableOf = new HashMap<>();
@@ -93,7 +97,7 @@ public final class ConfigLoader {
      */
     public ConfigLoader file(Path file) {
         files.add(file.toString());
-        return add(PropertiesFile.read(file), file.toString(), FILE);
+        return add(PropertiesFile.read(file, fileWarnings::add), file.toString(), FILE);
     }
 
     /**
@@ -172,6 +176,7 @@ public final class ConfigLoader {
             add(Map.of(NodeConfig.ID.name(), ownNumber(settings)), "the number of this node", FOUND);
             return read();
         }
+        fileWarnings.forEach(settings::warning);
         checkNames(settings);
         StorageConfig storage = StorageConfig.from(settings);
         BackupKeys.from(settings, storage);
@@ -181,19 +186,24 @@ public final class ConfigLoader {
         List<ListenerAddress> all = new ArrayList<>(listeners.bound());
         all.add(http.webSocketListener());
         TopicConfig topics = TopicConfig.from(settings);
+        NodeConfig node = NodeConfig.from(settings);
+        NetworkConfig network = NetworkConfig.from(settings, all);
+        ClusterConfig cluster = ClusterConfig.from(settings);
+        SecurityConfig security = SecurityConfig.from(settings, all);
+        warnOfUnreadListenerKeys(settings);
         BrokerConfig config = new BrokerConfig(
-                NodeConfig.from(settings),
+                node,
                 listeners,
-                NetworkConfig.from(settings),
+                network,
                 storage,
                 topics,
                 GroupConfig.from(settings, topics),
                 TransactionConfig.from(settings),
                 FetchConfig.from(settings),
                 MetadataConfig.from(settings, storage),
-                ClusterConfig.from(settings),
+                cluster,
                 http,
-                SecurityConfig.from(settings, all),
+                security,
                 explicit(layered, settings),
                 resolved,
                 resolved.hideIn(settings.warnings()));
@@ -312,15 +322,25 @@ public final class ConfigLoader {
             if (KnownKeys.find(name).isPresent()
                     || source.equals(FROM_LOADED)
                     || (name.startsWith(ConfigReferences.PROVIDERS) && !source.equals(AT_RUN_TIME))
-                    || SecurityConfig.isOfListener(name)
-                    || NetworkConfig.isOfListener(name)) {
+                    || ListenerKeys.isSupported(name)) {
                 return;
             }
             Optional<String> protection = ForeignKeys.protection(name);
             Optional<String> harmless = ForeignKeys.harmless(name, settings.text(name));
+            Optional<String> ofListener = ListenerKeys.withoutMechanism(name);
             if (harmless.isPresent()) {
                 idle.computeIfAbsent(" from " + source + " %s nothing: " + harmless.get(), alike -> new ArrayList<>())
                         .add(name);
+            } else if (ForeignKeys.hasIgnoredPrefix(name)) {
+                String text = name + " from " + source + " does nothing: as in Kafka, it works only without the prefix";
+                if (source.equals(AT_RUN_TIME)) {
+                    settings.problem(text);
+                } else {
+                    settings.warning(text);
+                }
+            } else if (ofListener.isPresent()) {
+                settings.problem(name + " from " + source + ": it cannot be set for one mechanism; did you mean "
+                        + ofListener.get() + "?");
             } else if (name.startsWith("http.ssl.")) {
                 settings.problem(
                         name + " from " + source + ": there is no such key; did you mean listener.name." + name + "?");
@@ -342,6 +362,22 @@ public final class ConfigLoader {
         });
         idle.forEach((reason, names) -> settings.warning(String.join(", ", names)
                 + reason.replace("%s nothing", names.size() == 1 ? "does nothing" : "do nothing")));
+    }
+
+    /** Warns of keys that no listener has read. A typo in a listener's name may leave that listener without a protection. */
+    private void warnOfUnreadListenerKeys(Settings settings) {
+        Map<String, List<String>> bySource = new TreeMap<>();
+        written.forEach((name, source) -> {
+            if (ListenerKeys.isSupported(name)
+                    && !settings.wasRead(name)
+                    && !ListenerKeys.isScramModule(name)
+                    && !source.equals(FROM_LOADED)) {
+                bySource.computeIfAbsent(source, first -> new ArrayList<>()).add(name);
+            }
+        });
+        bySource.forEach((source, names) -> settings.warning(String.join(", ", names) + " from " + source
+                + (names.size() == 1 ? " does" : " do")
+                + " nothing: no open listener has that name in lower case, with that protocol and mechanism"));
     }
 
     private Optional<Settings.Origin> find(SmallRyeConfig layered, String name) {

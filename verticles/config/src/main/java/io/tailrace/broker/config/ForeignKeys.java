@@ -4,7 +4,7 @@ package io.tailrace.broker.config;
 import io.tailrace.cluster.config.KafkaKeys;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
@@ -40,7 +40,7 @@ final class ForeignKeys {
             Family.of("sasl\\.kerberos\\..*", "a node checks tickets with its keytab, and needs no ticket of its own"),
             Family.of(
                     "sasl\\.(login|oauthbearer)\\..*|sasl\\.client\\..*|sasl\\.server\\.max\\.receive\\.size",
-                    "users log in with SCRAM or PLAIN, which it does not concern"),
+                    "a node logs in nowhere, and checks logins and tokens with its own code"),
             Family.of(
                     "ssl\\.(protocol|provider|(key|trust)manager\\.algorithm|secure\\.random\\.implementation|allow\\..*)",
                     "TLS is that of the JVM, in the versions of ssl.enabled.protocols"),
@@ -90,13 +90,14 @@ final class ForeignKeys {
                     "this part of access control is not supported"),
             Family.of("(create\\.topic|alter\\.config)\\.policy\\.class\\.name", "custom classes cannot be loaded"));
 
-    private static final Pattern OF_LISTENER = Pattern.compile("listener\\.name\\.[^.]+\\.(.+)");
-
     /** The prefixes of Tailrace's own keys. */
     private static final Pattern OWN = Pattern.compile("(http|cluster|backup|audit|node)\\..*");
 
-    private static final String DEFAULT_PRINCIPALS =
-            "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder";
+    /** The classes that Kafka uses unless a key names another. */
+    private static final Set<String> DEFAULT_CLASSES = Set.of(
+            "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder",
+            "org.apache.kafka.common.security.plain.internals.PlainServerCallbackHandler",
+            "org.apache.kafka.common.security.ssl.DefaultSslEngineFactory");
 
     private ForeignKeys() {}
 
@@ -115,7 +116,7 @@ final class ForeignKeys {
 
     /** Returns the reason why a Kafka key has no effect, if it is safe to ignore. */
     static Optional<String> harmless(String name, String value) {
-        boolean isDefault = value.isBlank() || value.strip().equals(DEFAULT_PRINCIPALS);
+        boolean isDefault = value.isBlank() || DEFAULT_CLASSES.contains(value.strip());
         return harmless(name)
                 .or(() -> KafkaKeys.isKnown(name) && isDefault
                         ? Optional.of("it has the default value")
@@ -123,16 +124,22 @@ final class ForeignKeys {
     }
 
     private static Optional<String> harmless(String name) {
-        Matcher ofListener = OF_LISTENER.matcher(name);
-        if (ofListener.matches()) {
-            return ofListener.group(1).equals("max.connections")
-                    ? Optional.of("max.connections counts for all listeners together")
-                    : why(HARMLESS, ofListener.group(1));
+        Optional<String> plain = ListenerKeys.plain(name);
+        if (plain.isPresent()) {
+            return ListenerKeys.withoutMechanism(name).isPresent() ? Optional.empty() : why(HARMLESS, plain.get());
         }
         return why(HARMLESS, name)
                 .or(() -> KafkaKeys.isKnown(name) && protection(name).isEmpty()
                         ? Optional.of("it has no counterpart here")
                         : Optional.empty());
+    }
+
+    /** Returns true for a listener's prefix before a key that Kafka reads only for the whole node, and that is no security key. */
+    static boolean hasIgnoredPrefix(String name) {
+        return ListenerKeys.plain(name)
+                .filter(key -> KafkaKeys.isKnown(key) && protection(key).isEmpty())
+                .filter(key -> SecurityConfig.KEYS.stream().noneMatch(it -> it.name().equals(key)))
+                .isPresent();
     }
 
     /** Returns the reason why a security key is unsupported, if it is one. */

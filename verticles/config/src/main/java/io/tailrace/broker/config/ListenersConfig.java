@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -33,7 +35,7 @@ public record ListenersConfig(
             "",
             ADDRESSES,
             "Addresses that the node advertises to clients. A listener that is missing here advertises the address that the"
-                    + " client connected to.");
+                    + " client connected to. An empty host stands for the machine's name.");
     static final Key<List<String>> PROTOCOLS = Key.list(
             "listener.security.protocol.map",
             "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
@@ -53,7 +55,9 @@ public record ListenersConfig(
     static ListenersConfig from(Settings settings) {
         Map<String, String> protocols = protocols(settings);
         List<ListenerAddress> bound = addresses(settings, LISTENERS, protocols);
-        List<ListenerAddress> advertised = addresses(settings, ADVERTISED, protocols);
+        List<ListenerAddress> advertised = addresses(settings, ADVERTISED, protocols).stream()
+                .map(address -> completed(settings, address, bound))
+                .toList();
         if (bound.isEmpty() && settings.problems().isEmpty()) {
             settings.problem("listeners is empty: must be " + ADDRESSES);
         }
@@ -89,6 +93,23 @@ public record ListenersConfig(
                                 closed.stream().noneMatch(it -> it.name().equals(address.name())))
                         .toList(),
                 LoadBalancerConfig.from(settings, bound));
+    }
+
+    /** As in Kafka, an advertised address without a host has the machine's name, and one with port 0 the listener's port. */
+    private static ListenerAddress completed(Settings settings, ListenerAddress address, List<ListenerAddress> bound) {
+        String host = address.host();
+        try {
+            host = host.isEmpty() ? InetAddress.getLocalHost().getCanonicalHostName() : host;
+        } catch (UnknownHostException unresolved) {
+            settings.problem("advertised.listeners: the name of this machine cannot be resolved: " + unresolved.getMessage());
+        }
+        int boundPort = bound.stream()
+                .filter(it -> it.name().equals(address.name()))
+                .mapToInt(ListenerAddress::port)
+                .findFirst()
+                .orElse(0);
+        return new ListenerAddress(
+                address.name(), address.securityProtocol(), host, address.port() == 0 ? boundPort : address.port());
     }
 
     /**

@@ -14,6 +14,7 @@ import org.apache.kafka.common.config.ConfigDef.Type;
  * @param requestMaxBytes the maximum size of a request; a larger one closes the connection
  * @param queuedMaxBytes the maximum bytes of requests in flight on all connections; above it, no socket is read
  * @param connectionMaxRequests the maximum requests in flight per connection; above it, that socket is not read
+ * @param maxConnectionsOfListeners the connection limits of individual listeners, by name
  * @param maxConnectionsPerIpOverrides the connection limits of individual addresses
  * @param drainMs how long a closing listener still answers requests
  * @param sendBufferBytes the socket's send buffer, or -1 for the system's default
@@ -24,6 +25,7 @@ public record NetworkConfig(
         long queuedMaxBytes,
         int connectionMaxRequests,
         int maxConnections,
+        Map<String, Integer> maxConnectionsOfListeners,
         int maxConnectionsPerIp,
         Map<String, Integer> maxConnectionsPerIpOverrides,
         long idleMs,
@@ -57,7 +59,7 @@ public record NetworkConfig(
             0,
             "connections",
             "Maximum open connections on this node. With the default, the limit is a quarter of the heap at 3 KiB per"
-                    + " connection.");
+                    + " connection. The prefix listener.name.NAME. adds a limit for one listener.");
     static final Key<Integer> MAX_PER_IP = Key.integer(
             "max.connections.per.ip",
             Integer.MAX_VALUE,
@@ -119,11 +121,6 @@ public record NetworkConfig(
             SEND_BUFFER,
             RECEIVE_BUFFER);
 
-    /** Returns true if the key is the connection rate limit of one listener. */
-    static boolean isOfListener(String name) {
-        return name.startsWith("listener.name.") && name.endsWith("." + CREATION_RATE.name());
-    }
-
     private static Map<String, Integer> overrides(String text) {
         Map<String, Integer> overrides = new HashMap<>();
         for (String pair : Key.split(text)) {
@@ -140,7 +137,12 @@ public record NetworkConfig(
         return Map.copyOf(overrides);
     }
 
-    static NetworkConfig from(Settings settings) {
+    static NetworkConfig from(Settings settings, List<ListenerAddress> listeners) {
+        Map<String, Integer> ofListeners = new HashMap<>();
+        for (ListenerAddress listener : listeners) {
+            settings.own(listener.name(), MAX_CONNECTIONS).ifPresent(max -> ofListeners.put(listener.name(), max));
+            settings.get(listener, CREATION_RATE); // only checks it: the quotas read it for each connection
+        }
         long queued = settings.get(QUEUED_MAX);
         long idleMs = settings.get(IDLE);
         return new NetworkConfig(
@@ -148,6 +150,7 @@ public record NetworkConfig(
                 queued > 0 ? queued : Long.parseLong(QUEUED_MAX.fallback()),
                 settings.get(CONNECTION_REQUESTS),
                 settings.get(MAX_CONNECTIONS),
+                Map.copyOf(ofListeners),
                 settings.get(MAX_PER_IP),
                 settings.get(PER_IP_OVERRIDES),
                 idleMs < 0 ? Long.MAX_VALUE : idleMs,

@@ -9,9 +9,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
-/** Reads a file as {@link Properties} does, but reports lines with a wrong encoding or an unescaped backslash. */
+/** Reads a file in UTF-8, UTF-16 or Latin-1 as {@link Properties} does, but rejects lines with an unescaped backslash. */
 final class PropertiesFile {
 
     private static final Pattern MALFORMED_ESCAPE = Pattern.compile("(?<!\\\\)(\\\\\\\\)*\\\\u(?![0-9a-fA-F]{4})");
@@ -22,10 +23,13 @@ final class PropertiesFile {
 
     private PropertiesFile() {}
 
-    /** @throws ConfigException naming the file, the line and the cause */
-    static Map<String, String> read(Path file) {
+    /**
+     * @param warnings receives each setting whose meaning depends on the guess that the file is in Latin-1
+     * @throws ConfigException naming the file, the line and the cause
+     */
+    static Map<String, String> read(Path file, Consumer<String> warnings) {
         TextFile content = content(file);
-        check(file, content);
+        check(file, content, warnings);
         try {
             return content.properties();
         } catch (IOException | IllegalArgumentException unreadable) {
@@ -45,7 +49,7 @@ final class PropertiesFile {
         }
     }
 
-    private static void check(Path file, TextFile content) {
+    private static void check(Path file, TextFile content, Consumer<String> warnings) {
         List<String> lines = content.text().lines().toList();
         boolean continues = false;
         for (int i = 0; i < lines.size(); i++) {
@@ -55,7 +59,9 @@ final class PropertiesFile {
             }
             String place = "the file " + file + ", line " + (i + 1) + ": \"" + line.strip() + "\" ";
             if (!content.certain() && !line.chars().allMatch(character -> character < 0x80)) {
-                throw refused(place + "has characters that are neither UTF-8 nor UTF-16. Save the file as UTF-8");
+                // It does not quote the line, which may have a password.
+                warnings.accept("the file " + file + " is not in UTF-8, so line " + (i + 1)
+                        + " is read as Latin-1, as Kafka reads it. Save a file of another encoding as UTF-8");
             }
             if (MALFORMED_ESCAPE.matcher(line).find()
                     || WINDOWS_PATH.matcher(line).find()) {

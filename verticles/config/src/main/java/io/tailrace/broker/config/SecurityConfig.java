@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.security.auth.login.AppConfigurationEntry;
 import org.apache.kafka.common.KafkaException;
@@ -43,14 +43,14 @@ public record SecurityConfig(
      * @param users the passwords of PLAIN users, in addition to the cluster's SCRAM users
      * @param issuer the issuer of accepted tokens, if any
      * @param kerberos the service's identity, if the listener accepts Kerberos tickets
-     * @param longestLoginMs the time after which a client must re-authenticate; 0 for never
+     * @param maxReauthMs the time after which a client must re-authenticate, by mechanism; 0 for never
      */
     public record Sasl(
             List<String> mechanisms,
             Map<String, String> users,
             Optional<TokenIssuer> issuer,
             Optional<KerberosConfig> kerberos,
-            long longestLoginMs) {
+            Map<String, Long> maxReauthMs) {
 
         /** Omits the passwords. */
         @Override
@@ -80,19 +80,19 @@ public record SecurityConfig(
     private static final Set<String> AUTHORIZERS = Set.of(
             "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "kafka.security.authorizer.AclAuthorizer");
 
-    private static final Key<List<String>> ENABLED = Key.list(
+    static final Key<List<String>> ENABLED = Key.list(
             "sasl.enabled.mechanisms",
             "SCRAM-SHA-256,SCRAM-SHA-512",
             "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, GSSAPI, separated by commas",
             "SASL mechanisms of SASL_PLAINTEXT and SASL_SSL listeners. Create users with kafka-configs.sh. OAUTHBEARER"
                     + " accepts tokens of your identity provider, and GSSAPI accepts Kerberos tickets.");
-    private static final Key<Long> MAX_REAUTH_MS = Key.number(
+    static final Key<Long> MAX_REAUTH_MS = Key.number(
             "connections.max.reauth.ms",
             0,
             0,
             "milliseconds",
             "Time after which a connection must authenticate again; 0 for never. A login with a token always ends when the"
-                    + " token expires.");
+                    + " token expires. The prefix listener.name.NAME.MECHANISM. sets it for one mechanism.");
     private static final Key<Optional<String>> AUTHORIZER = Key.optional(
             "authorizer.class.name",
             "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -128,7 +128,7 @@ public record SecurityConfig(
             "Time after which a delegation token expires unless it is renewed.");
 
     /** The JAAS entry, which is valid only with a listener and mechanism prefix. */
-    private static final Key<Optional<String>> JAAS = Key.password(SaslConfigs.SASL_JAAS_CONFIG, "");
+    static final Key<Optional<String>> JAAS = Key.password(SaslConfigs.SASL_JAAS_CONFIG, "");
 
     static final List<Key<?>> KEYS = Stream.concat(
                     TlsConfig.KEYS.stream(),
@@ -145,23 +145,6 @@ public record SecurityConfig(
                                     TOKEN_LIFETIME,
                                     TOKEN_EXPIRY)))
             .toList();
-
-    private static final Pattern OF_LISTENER = Pattern.compile("listener\\.name\\.[^.]+\\.(.+)");
-    private static final Pattern OF_MECHANISM =
-            Pattern.compile("(plain|scram-sha-256|scram-sha-512|oauthbearer|gssapi)\\.sasl\\.jaas\\.config"
-                    + "|oauthbearer\\.sasl\\.server\\.callback\\.handler\\.class");
-
-    /** Returns true for a security key with the prefix {@code listener.name.NAME.}. */
-    static boolean isOfListener(String name) {
-        var matcher = OF_LISTENER.matcher(name);
-        return matcher.matches()
-                && (OF_MECHANISM.matcher(matcher.group(1)).matches()
-                        || ENABLED.name().equals(matcher.group(1))
-                        || MAX_REAUTH_MS.name().equals(matcher.group(1))
-                        || Stream.of(TlsConfig.KEYS, TokenIssuer.KEYS, KerberosConfig.KEYS)
-                                .flatMap(List::stream)
-                                .anyMatch(key -> key.name().equals(matcher.group(1))));
-    }
 
     static SecurityConfig from(Settings settings, List<ListenerAddress> listeners) {
         Map<String, TlsConfig> tls = new HashMap<>();
@@ -201,7 +184,10 @@ public record SecurityConfig(
                 users(settings, listener),
                 mechanisms.contains(OAUTHBEARER) ? TokenIssuer.from(settings, listener) : Optional.empty(),
                 kerberos,
-                settings.get(listener, MAX_REAUTH_MS));
+                mechanisms.stream()
+                        .distinct()
+                        .collect(Collectors.toUnmodifiableMap(
+                                name -> name, name -> settings.get(listener, name, MAX_REAUTH_MS))));
     }
 
     /**

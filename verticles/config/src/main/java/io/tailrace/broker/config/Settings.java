@@ -4,6 +4,7 @@ package io.tailrace.broker.config;
 import io.tailrace.cluster.config.KafkaKeys;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -35,6 +36,9 @@ final class Settings {
     /** The values that replace numbers which only Kafka accepts. */
     private final Map<String, String> substitutes = new HashMap<>();
 
+    /** The names of the keys that were looked up. */
+    private final Set<String> read = new HashSet<>();
+
     Settings(Layers layers) {
         this.layers = layers;
     }
@@ -46,6 +50,18 @@ final class Settings {
     /** Returns the listener's own value, or else the general one. */
     <T> T get(ListenerAddress listener, Key<T> key) {
         return own(listener.name(), key).orElseGet(() -> get(key));
+    }
+
+    /** Returns the value for one SASL mechanism of the listener, or else the listener's. */
+    <T> T get(ListenerAddress listener, String mechanism, Key<T> key) {
+        T ofListener = get(listener, key);
+        return own(listener.name(), key.named(mechanism.toLowerCase(Locale.ROOT) + "." + key.name()))
+                .orElse(ofListener);
+    }
+
+    /** Returns true if the key has been looked up. Otherwise it cannot have an effect on the configuration. */
+    boolean wasRead(String name) {
+        return read.contains(name);
     }
 
     /** Returns the value of the key with the listener's prefix, if it is set. */
@@ -64,6 +80,7 @@ final class Settings {
      * causes a warning, so that Kafka's files start a node.
      */
     <T> Optional<T> explicit(Key<T> key) {
+        read.add(key.name());
         Optional<Origin> origin = layers.find(key.name());
         if (origin.isEmpty()) {
             return Optional.empty();

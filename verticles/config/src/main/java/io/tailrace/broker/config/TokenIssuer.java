@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
+import static io.tailrace.broker.config.SecurityConfig.OAUTHBEARER;
+
 import io.tailrace.protocol.tls.TlsStores;
 import java.net.URI;
 import java.util.HashMap;
@@ -67,7 +69,7 @@ public record TokenIssuer(
             "How often the node fetches the issuer's keys. A token with an unknown key triggers a fetch at once.");
 
     /** Kafka requires this key. Tailrace accepts only Kafka's standard handler, and always validates tokens itself. */
-    private static final Key<Optional<String>> HANDLER =
+    static final Key<Optional<String>> HANDLER =
             Key.optional("oauthbearer.sasl.server.callback.handler.class", "Kafka's own class", "");
 
     private static final String KAFKAS_HANDLER = "OAuthBearerValidatorCallbackHandler";
@@ -81,9 +83,9 @@ public record TokenIssuer(
                 .filter(name -> !name.startsWith("org.apache.kafka.") || !name.endsWith("." + KAFKAS_HANDLER))
                 .ifPresent(name -> settings.problem("listener " + listener + ": " + HANDLER.name() + " = " + name
                         + ": custom classes cannot be loaded; tokens are checked by the keys sasl.oauthbearer.*"));
-        Optional<URI> keys = settings.get(listener, KEYS_AT).flatMap(TokenIssuer::address);
-        Optional<String> name = settings.get(listener, NAME);
-        List<String> audience = settings.get(listener, AUDIENCE);
+        Optional<URI> keys = settings.get(listener, OAUTHBEARER, KEYS_AT).flatMap(TokenIssuer::address);
+        Optional<String> name = settings.get(listener, OAUTHBEARER, NAME);
+        List<String> audience = settings.get(listener, OAUTHBEARER, AUDIENCE);
         if (keys.isEmpty() || name.isEmpty() || audience.isEmpty()) {
             settings.problem("listener " + listener + " takes tokens (OAUTHBEARER), and needs " + KEYS_AT.name() + " ("
                     + KEYS_AT.allowed() + "), " + NAME.name() + " and " + AUDIENCE.name());
@@ -98,17 +100,17 @@ public record TokenIssuer(
                 keys,
                 name,
                 audience,
-                settings.get(listener, NAME_CLAIM),
-                settings.get(listener, GROUPS_CLAIM),
-                settings.get(listener, SKEW),
-                settings.get(listener, REFRESH),
+                settings.get(listener, OAUTHBEARER, NAME_CLAIM),
+                settings.get(listener, OAUTHBEARER, GROUPS_CLAIM),
+                settings.get(listener, OAUTHBEARER, SKEW),
+                settings.get(listener, OAUTHBEARER, REFRESH),
                 tls(settings, listener));
     }
 
     /** Returns the {@code ssl.*} options of the login module, where Kafka reads them too. */
     private static Map<String, String> tls(Settings settings, ListenerAddress listener) {
         Map<String, String> tls =
-                new HashMap<>(SecurityConfig.loginOptions(settings, listener, SecurityConfig.OAUTHBEARER));
+                new HashMap<>(SecurityConfig.loginOptions(settings, listener, OAUTHBEARER));
         tls.keySet().removeIf(option -> !option.startsWith("ssl."));
         try {
             TlsStores.of(tls);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.support.Golden;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -215,6 +216,22 @@ class ConfigLoaderTest {
     }
 
     @Test
+    void anAdvertisedListenerWithoutAHostHasTheMachinesName() throws IOException {
+        BrokerConfig config = BrokerConfig.of(
+                Map.of("listeners", "PLAINTEXT://:9092", "advertised.listeners", "PLAINTEXT://:19092"));
+        assertThat(join(config.listeners().advertised()))
+                .isEqualTo("PLAINTEXT://" + InetAddress.getLocalHost().getCanonicalHostName() + ":19092");
+        assertThatThrownBy(() -> BrokerConfig.of(Map.of("advertised.listeners", "PLAINTEXT://0.0.0.0:9092")))
+                .hasMessageContaining("cannot be dialled");
+    }
+
+    @Test
+    void anAdvertisedListenerWithPortZeroHasTheListenersPort() {
+        BrokerConfig config = BrokerConfig.of(Map.of("advertised.listeners", "PLAINTEXT://a:0"));
+        assertThat(join(config.listeners().advertised())).isEqualTo("PLAINTEXT://a:9092");
+    }
+
+    @Test
     void takesAKafkaServerPropertiesAsItIs() throws IOException {
         BrokerConfig config = new ConfigLoader()
                 .file(
@@ -388,7 +405,7 @@ class ConfigLoaderTest {
                 "org.apache.kafka.common.security.plain.PlainLoginModule required user_a=\"b\" user_c=\"d\";"));
         assertThat(config.security().sasl().get("SASL_PLAINTEXT"))
                 .isEqualTo(new SecurityConfig.Sasl(
-                        List.of("PLAIN"), Map.of("a", "b", "c", "d"), Optional.empty(), Optional.empty(), 0));
+                        List.of("PLAIN"), Map.of("a", "b", "c", "d"), Optional.empty(), Optional.empty(), Map.of("PLAIN", 0L)));
     }
 
     private Path file(String text) throws IOException {

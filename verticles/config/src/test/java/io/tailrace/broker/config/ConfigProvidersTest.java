@@ -4,10 +4,13 @@ package io.tailrace.broker.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.support.Command;
+import io.tailrace.support.Golden;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -50,6 +53,33 @@ final class ConfigProvidersTest {
         assertThat(users(config)).isEqualTo(expected);
         assertThat(config.warnings()).isEmpty();
         assertThat(users(config.with(Map.of("max.connections", "9")))).isEqualTo(expected);
+    }
+
+    @Test
+    void readsAFileOfSecretsInEachEncodingOfAConfiguration() throws IOException {
+        keys.put(JAAS, jaas("user_alice=\"${file:DIR/secrets.properties:alice}\""));
+        for (String charset : List.of("ISO-8859-1", "UTF-8", "UTF-16")) {
+            Files.write(dir.resolve("secrets.properties"), "alice=größe\n".getBytes(charset));
+            assertThat(users(load())).as(charset).isEqualTo(Map.of("alice", "größe"));
+        }
+    }
+
+    @Test
+    void theTrialRestoreOfTheManualResolvesASecretThatIsAReference() throws Exception {
+        Files.writeString(dir.resolve("secret"), "the secret of the backup");
+        Files.writeString(
+                Files.createDirectory(dir.resolve("conf")).resolve("tailrace.properties"),
+                "backup.to=/mnt/backup\nbackup.secret=${directory:" + dir + ":secret}\nconfig.providers=directory\n");
+        String copy = Files.readAllLines(Golden.REPOSITORY.resolve("docs/backup.md")).stream()
+                .filter(line -> line.contains(">> trial.properties"))
+                .findFirst()
+                .orElseThrow();
+
+        Command.of("sh", "-c", copy).in(dir).run().assertSuccess();
+
+        assertThat(new ConfigLoader().file(dir.resolve("trial.properties")).load().explicit())
+                .containsEntry("backup.secret", "the secret of the backup")
+                .doesNotContainKey("backup.to");
     }
 
     @Test

@@ -289,7 +289,7 @@ class ContainerFilesTest {
     }
 
     private static String dataInImage() {
-        return PropertiesFile.read(IMAGE).get("log.dirs");
+        return PropertiesFile.read(IMAGE, warning -> {}).get("log.dirs");
     }
 
     private Path secretFile(Map<String, Object> container) throws Exception {

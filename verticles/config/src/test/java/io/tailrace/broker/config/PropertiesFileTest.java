@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -25,6 +26,8 @@ class PropertiesFileTest {
 
     @TempDir
     private Path folder;
+
+    private final List<String> warnings = new ArrayList<>();
 
     @Test
     void readsUtf8AndUtf16WithAndWithoutAMark() throws IOException {
@@ -49,17 +52,20 @@ class PropertiesFileTest {
         for (Charset charset : List.of(ISO_8859_1, Charset.forName("GBK"))) {
             assertThat(read("node.id=3\n  # größe 数据\n".getBytes(charset))).isEqualTo(Map.of("node.id", "3"));
         }
+        assertThat(warnings).isEmpty();
     }
 
     @Test
-    void refusesAValueOfAnUnknownEncoding() {
-        assertThatThrownBy(() -> read(TEXT.getBytes(ISO_8859_1)))
-                .isInstanceOf(ConfigException.class)
-                .hasMessageContaining("server.properties, line 3: \"broker.rack=Zürich\"")
-                .hasMessageContaining("Save the file as UTF-8");
-        assertThatThrownBy(() -> read("broker.rack=a\\\n#ü\n".getBytes(ISO_8859_1)))
-                .as("a line that goes on is no comment")
-                .hasMessageContaining("line 2");
+    void readsLatin1AsKafkaDoesAndNamesTheLinesThatDependOnIt() throws IOException {
+        assertThat(read(TEXT.getBytes(ISO_8859_1))).isEqualTo(MEANT);
+        assertThat(warnings)
+                .singleElement()
+                .asString()
+                .contains("server.properties is not in UTF-8, so line 3 is read as Latin-1")
+                .doesNotContain("rich");
+
+        read("broker.rack=a\\\n#ü\n".getBytes(ISO_8859_1));
+        assertThat(warnings.getLast()).as("a line that goes on is no comment").contains("line 2");
     }
 
     @Test
@@ -76,12 +82,12 @@ class PropertiesFileTest {
 
     @Test
     void saysWhereAMissingFileWasLookedFor() {
-        assertThatThrownBy(() -> PropertiesFile.read(Path.of("missing.properties")))
+        assertThatThrownBy(() -> PropertiesFile.read(Path.of("missing.properties"), warnings::add))
                 .hasMessageContaining("there is no file missing.properties")
                 .hasMessageContaining(Path.of("").toAbsolutePath().toString());
     }
 
     private Map<String, String> read(byte[] bytes) throws IOException {
-        return PropertiesFile.read(Files.write(folder.resolve("server.properties"), bytes));
+        return PropertiesFile.read(Files.write(folder.resolve("server.properties"), bytes), warnings::add);
     }
 }

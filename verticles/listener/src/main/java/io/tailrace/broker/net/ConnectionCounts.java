@@ -2,45 +2,61 @@
 package io.tailrace.broker.net;
 
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 
-/** Counts open connections, in total and by address. Thread-safe. */
+/** Counts open connections: in total, by listener and by address. Thread-safe. */
 public final class ConnectionCounts {
 
+    private final Map<String, Integer> byListener = new HashMap<>();
     private final Map<String, Integer> byIp = new HashMap<>();
     private int total;
 
     /**
-     * Counts a connection from {@code ip} if the limits allow it. If this returns true, the caller must call
+     * Counts a connection from {@code ip}, or returns the limit that forbids it. If it is counted, the caller must call
      * {@link #close} later.
      */
-    synchronized boolean tryOpen(String ip, ConnectionLimits rules) {
-        int fromIp = byIp.getOrDefault(ip, 0);
-        if (total >= rules.maxConnections() || fromIp >= rules.maxFor(ip)) {
-            return false;
+    synchronized Optional<String> open(String listener, String ip, ConnectionLimits rules) {
+        Optional<String> refusal = byIp.getOrDefault(ip, 0) >= rules.maxFor(ip)
+                ? Optional.of("max.connections.per.ip is " + rules.maxFor(ip) + " for it")
+                : reserve(listener, rules);
+        if (refusal.isEmpty()) {
+            byIp.merge(ip, 1, Integer::sum);
         }
-        byIp.put(ip, fromIp + 1);
-        total++;
-        return true;
+        return refusal;
     }
 
     /** Forgets a connection that was counted. */
-    synchronized void close(String ip) {
-        byIp.computeIfPresent(ip, (key, count) -> count == 1 ? null : count - 1);
-        total--;
+    synchronized void close(String listener, String ip) {
+        decrement(byIp, ip);
+        unreserve(listener);
     }
 
-    /** Counts a connection whose client is not known yet. If this returns true, the caller must call {@link #unreserve} later. */
-    synchronized boolean tryReserve(ConnectionLimits rules) {
+    /**
+     * Counts a connection whose client is not known yet, or returns the limit that forbids it. If it is counted, the
+     * caller must call {@link #unreserve} later.
+     */
+    synchronized Optional<String> reserve(String listener, ConnectionLimits rules) {
         if (total >= rules.maxConnections()) {
-            return false;
+            return Optional.of("max.connections is " + rules.maxConnections());
         }
+        if (byListener.getOrDefault(listener, 0) >= rules.maxOfListener(listener)) {
+            return Optional.of("listener.name." + listener.toLowerCase(Locale.ROOT) + ".max.connections is "
+                    + rules.maxOfListener(listener));
+        }
+        byListener.merge(listener, 1, Integer::sum);
         total++;
-        return true;
+        return Optional.empty();
     }
 
-    synchronized void unreserve() {
+    synchronized void unreserve(String listener) {
+        decrement(byListener, listener);
         total--;
+    }
+
+    private static void decrement(Map<String, Integer> counts, String key) {
+        counts.computeIfPresent(key, (same, count) -> count == 1 ? null : count - 1);
     }
 
     /** Returns the number of open connections. */

@@ -8,6 +8,7 @@ import java.util.Map;
  *
  * @param maxConnections of the node, over all listeners that share one {@link ConnectionCounts}
  *     ({@code max.connections})
+ * @param maxOfListeners by listener name ({@code listener.name.NAME.max.connections})
  * @param maxPerIp from one address ({@code max.connections.per.ip})
  * @param maxPerIpOverrides by literal address ({@code max.connections.per.ip.overrides})
  * @param idleMs a connection without traffic and without requests in flight is closed after this long
@@ -18,6 +19,7 @@ import java.util.Map;
  */
 public record ConnectionLimits(
         int maxConnections,
+        Map<String, Integer> maxOfListeners,
         int maxPerIp,
         Map<String, Integer> maxPerIpOverrides,
         long idleMs,
@@ -34,7 +36,19 @@ public record ConnectionLimits(
     private static final long BYTES_PER_SECOND = 16 * 1024;
 
     public ConnectionLimits {
+        maxOfListeners = Map.copyOf(maxOfListeners);
         maxPerIpOverrides = Map.copyOf(maxPerIpOverrides);
+    }
+
+    /** Creates limits without any for individual listeners. */
+    public ConnectionLimits(
+            int maxConnections,
+            int maxPerIp,
+            Map<String, Integer> maxPerIpOverrides,
+            long idleMs,
+            long partialFrameMs,
+            long authenticationMs) {
+        this(maxConnections, Map.of(), maxPerIp, maxPerIpOverrides, idleMs, partialFrameMs, authenticationMs);
     }
 
     /**
@@ -48,6 +62,11 @@ public record ConnectionLimits(
     /** Returns the default connection limit for a node with this much heap. */
     public static int mostFor(long heapBytes) {
         return (int) Math.min(Integer.MAX_VALUE, heapBytes / HEAP_SHARE / HEAP_BYTES);
+    }
+
+    /** Returns the connection limit of one listener. */
+    int maxOfListener(String name) {
+        return maxOfListeners.getOrDefault(name, Integer.MAX_VALUE);
     }
 
     /** Returns the connection limit of one address. */

@@ -7,6 +7,7 @@ import io.tailrace.cluster.access.AddressQuotas;
 import io.tailrace.protocol.time.SteadyClock;
 import java.net.InetSocketAddress;
 import java.util.EnumSet;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.slf4j.Logger;
@@ -68,16 +69,13 @@ final class ConnectionServices {
         }
         String ip = remote.getAddress().getHostAddress();
         ConnectionLimits rules = deps.admission().rules(config.connections());
-        if (!deps.counts().tryOpen(ip, rules)) {
-            return refuse(
-                    remote,
-                    deps.counts().total() >= rules.maxConnections()
-                            ? "max.connections is " + rules.maxConnections()
-                            : "max.connections.per.ip is " + rules.maxFor(ip) + " for it");
+        Optional<String> refusal = deps.counts().open(config.name(), ip, rules);
+        if (refusal.isPresent()) {
+            return refuse(remote, refusal.get());
         }
         long waitMs = deps.admission().waitMs(remote);
         if (waitMs == ConnectionAdmission.REFUSED) {
-            deps.counts().close(ip);
+            deps.counts().close(config.name(), ip);
             return refuse(remote, "connections come faster than max.connection.creation.rate or a quota allows");
         }
         deps.metrics().connectionOpened();
@@ -90,18 +88,15 @@ final class ConnectionServices {
     /** Counts a connection until its PROXY header names the client. Call {@link #unreserve} later if this returns true. */
     boolean reserve(Channel connection, InetSocketAddress proxy) {
         ConnectionLimits rules = deps.admission().rules(config.connections());
-        if (deps.descriptors().isTouchedBy(connection)) {
-            refuse(proxy, deps.descriptors().reason());
-        } else if (deps.counts().tryReserve(rules)) {
-            return true;
-        } else {
-            refuse(proxy, "max.connections is " + rules.maxConnections());
-        }
-        return false;
+        Optional<String> refusal = deps.descriptors().isTouchedBy(connection)
+                ? Optional.of(deps.descriptors().reason())
+                : deps.counts().reserve(config.name(), rules);
+        refusal.ifPresent(reason -> refuse(proxy, reason));
+        return refusal.isEmpty();
     }
 
     void unreserve() {
-        deps.counts().unreserve();
+        deps.counts().unreserve(config.name());
     }
 
     private long refuse(InetSocketAddress remote, String reason) {
@@ -118,7 +113,7 @@ final class ConnectionServices {
     }
 
     void closed(InetSocketAddress remote) {
-        deps.counts().close(remote.getAddress().getHostAddress());
+        deps.counts().close(config.name(), remote.getAddress().getHostAddress());
         deps.metrics().connectionClosed();
     }
 

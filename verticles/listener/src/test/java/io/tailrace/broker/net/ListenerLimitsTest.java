@@ -14,14 +14,14 @@ final class ListenerLimitsTest {
         ConnectionLimits rules = new ConnectionLimits(3, 2, Map.of("10.0.0.9", 0), 1, 1, 1);
         ConnectionCounts counts = new ConnectionCounts();
 
-        assertThat(counts.tryOpen("10.0.0.1", rules)).isTrue();
-        assertThat(counts.tryOpen("10.0.0.1", rules)).isTrue();
-        assertThat(counts.tryOpen("10.0.0.1", rules)).isFalse();
-        assertThat(counts.tryOpen("10.0.0.9", rules)).isFalse();
-        assertThat(counts.tryOpen("10.0.0.2", rules)).isTrue();
-        assertThat(counts.tryOpen("10.0.0.3", rules)).isFalse();
-        counts.close("10.0.0.1");
-        assertThat(counts.tryOpen("10.0.0.3", rules)).isTrue();
+        assertThat(counts.open("A", "10.0.0.1", rules)).isEmpty();
+        assertThat(counts.open("A", "10.0.0.1", rules)).isEmpty();
+        assertThat(counts.open("A", "10.0.0.1", rules)).isPresent();
+        assertThat(counts.open("A", "10.0.0.9", rules)).isPresent();
+        assertThat(counts.open("A", "10.0.0.2", rules)).isEmpty();
+        assertThat(counts.open("A", "10.0.0.3", rules)).isPresent();
+        counts.close("A", "10.0.0.1");
+        assertThat(counts.open("A", "10.0.0.3", rules)).isEmpty();
         assertThat(counts.total()).isEqualTo(3);
     }
 

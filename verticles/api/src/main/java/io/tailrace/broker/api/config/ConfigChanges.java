@@ -47,23 +47,24 @@ record ConfigChanges(
     Future<List<Outcome>> apply(List<Resource> resources, boolean replace, boolean validateOnly) {
         Map<ConfigResource, Integer> counts = new HashMap<>();
         resources.forEach(resource -> counts.merge(identity(resource), 1, Integer::sum));
-        Optional<Resource> own = resources.stream()
-                .filter(it -> node.isOf(it)
-                        && refusal(it, counts.getOrDefault(identity(it), 0)).isEmpty())
-                .findFirst();
-        return own.isEmpty()
-                ? apply(resources, counts, Optional.empty(), replace, validateOnly)
-                : validateOwn(own.get(), replace)
-                        .compose(outcome -> apply(
-                                resources,
-                                counts,
-                                outcome.isOk() ? Optional.empty() : Optional.of(outcome),
-                                replace,
-                                validateOnly));
+        Map<ConfigResource, Future<Outcome>> checks = new HashMap<>();
+        resources.stream()
+                .filter(it -> node.isOf(it) || !NodeSettings.loadedDefaults(it).isEmpty())
+                .filter(it -> refusal(it, counts.getOrDefault(identity(it), 0)).isEmpty())
+                .forEach(it -> checks.put(identity(it), validateOwn(it, replace)));
+        if (checks.isEmpty()) {
+            return apply(resources, counts, Map.of(), replace, validateOnly);
+        }
+        return Future.all(List.copyOf(checks.values())).compose(checked -> {
+            Map<ConfigResource, Outcome> defects = new HashMap<>();
+            checks.forEach((resource, check) -> defects.put(resource, check.result()));
+            defects.values().removeIf(Outcome::isOk);
+            return apply(resources, counts, defects, replace, validateOnly);
+        });
     }
 
     /**
-     * Validates a change of this node's own settings. The controller checks first, because its errors name the
+     * Validates a change of this node's settings, or of those of all nodes. The controller checks first, because its errors name the
      * offending key.
      */
     private Future<Outcome> validateOwn(Resource own, boolean replace) {
@@ -72,14 +73,20 @@ record ConfigChanges(
         return controller
                 .submit(new AlterConfigs(alteration, replace, true), TIMEOUT_MS)
                 .map(reply -> outcomes(alteration, reply).getFirst())
-                .compose(judged ->
-                        judged.isOk() ? node.validate(own.changes(), replace) : Future.succeededFuture(judged));
+                .compose(judged -> {
+                    if (!judged.isOk()) {
+                        return Future.succeededFuture(judged);
+                    }
+                    return node.isOf(own)
+                            ? node.validate(own.changes(), replace)
+                            : node.validate(NodeSettings.loadedDefaults(own), false);
+                });
     }
 
     private Future<List<Outcome>> apply(
             List<Resource> resources,
             Map<ConfigResource, Integer> counts,
-            Optional<Outcome> ownDefect,
+            Map<ConfigResource, Outcome> defects,
             boolean replace,
             boolean validateOnly) {
         List<Optional<Outcome>> settled = new ArrayList<>();
@@ -87,7 +94,7 @@ record ConfigChanges(
         for (Resource resource : resources) {
             Optional<ConfigTarget> target = ConfigResources.target(resource.type(), resource.name());
             Optional<Outcome> refusal = refusal(resource, counts.getOrDefault(identity(resource), 0))
-                    .or(() -> node.isOf(resource) ? ownDefect : Optional.empty());
+                    .or(() -> Optional.ofNullable(defects.get(identity(resource))));
             if (refusal.isEmpty() && target.isEmpty()) {
                 settled.add(Optional.of(elsewhere.apply(resource)));
             } else {

@@ -2,9 +2,11 @@
 package io.tailrace.broker.api.config;
 
 import io.tailrace.broker.api.NodeProperties;
+import io.tailrace.cluster.config.KafkaKeys;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerRequest.ConfigChange;
+import io.tailrace.cluster.metadata.ControllerRequest.ConfigOperation;
 import io.tailrace.cluster.metadata.ListValue;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.Outcome;
@@ -28,6 +30,17 @@ public record NodeSettings(
     boolean isOf(ConfigChanges.Resource resource) {
         return resource.type() == ConfigResource.Type.BROKER
                 && resource.name().equals(Integer.toString(properties.nodeId()));
+    }
+
+    /**
+     * Returns the changes of cluster-wide settings that nodes load with their configuration. This node checks them on
+     * behalf of all, because a node ignores its dynamic settings while one of them is invalid.
+     */
+    static List<ConfigChange> loadedDefaults(ConfigChanges.Resource resource) {
+        boolean isOfAll = resource.type() == ConfigResource.Type.BROKER && resource.name().isEmpty();
+        return resource.changes().stream()
+                .filter(it -> isOfAll && it.operation() == ConfigOperation.SET && KafkaKeys.isDynamic(it.key()))
+                .toList();
     }
 
     /**
