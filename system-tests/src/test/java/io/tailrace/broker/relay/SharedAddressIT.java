@@ -493,9 +493,7 @@ final class SharedAddressIT {
         assertThat(raw(check).isHungUpOn()).isTrue();
         assertThat(LINES).as("after a health check").noneMatch(it -> it.contains("it asks for node 0"));
 
-        RawClient lost = raw(socket(CLIENT, FIRST_PORT));
-        lost.send(ApiKeys.API_VERSIONS, 0, 1, new ApiVersionsRequestData());
-        assertThat(lost.isHungUpOn()).isTrue();
+        assertTurnedAwayAt(FIRST_PORT);
         assertLogged("it asks for node 0, which is not in the cluster");
 
         RawClient nameless = byName(socket(CLIENT, NAME_PORT), null);
@@ -520,9 +518,15 @@ final class SharedAddressIT {
                 .hasSize(1);
 
         for (int i = 0; i < 200; i++) {
-            assertThat(raw(socket(CLIENT, FIRST_PORT)).isHungUpOn()).isTrue();
+            assertTurnedAwayAt(FIRST_PORT);
         }
         assertThat(LINES).filteredOn(it -> it.contains("it asks for node 0")).hasSizeLessThan(200);
+    }
+
+    private void assertTurnedAwayAt(int port) throws Exception {
+        RawClient client = raw(socket(CLIENT, port));
+        client.send(ApiKeys.API_VERSIONS, 0, 1, new ApiVersionsRequestData());
+        assertThat(client.isHungUpOn()).isTrue();
     }
 
     @Test
