@@ -11,6 +11,7 @@ import static org.apache.kafka.common.config.ConfigDef.Type.LIST;
 import static org.apache.kafka.common.config.ConfigDef.Type.LONG;
 import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
 import static org.apache.kafka.common.config.TopicConfig.*;
+import static org.apache.kafka.common.config.TopicConfig.MAX_DECOMPRESSED_MESSAGE_BYTES_CONFIG;
 
 import io.tailrace.cluster.controller.scaling.WantedReplicas;
 import io.tailrace.cluster.metadata.ClusterImage;
@@ -68,6 +69,7 @@ public final class TopicConfigs {
             from(MIN_COMPACTION_LAG_MS_CONFIG, same("log.cleaner.min.compaction.lag.ms")),
             from(MAX_COMPACTION_LAG_MS_CONFIG, same("log.cleaner.max.compaction.lag.ms")),
             from(MAX_MESSAGE_BYTES_CONFIG, same("message.max.bytes")),
+            from(MAX_DECOMPRESSED_MESSAGE_BYTES_CONFIG, same(MAX_DECOMPRESSED_MESSAGE_BYTES_CONFIG)),
             from(COMPRESSION_TYPE_CONFIG, same(COMPRESSION_TYPE_CONFIG)),
             from(COMPRESSION_GZIP_LEVEL_CONFIG, same(COMPRESSION_GZIP_LEVEL_CONFIG)),
             from(COMPRESSION_LZ4_LEVEL_CONFIG, same(COMPRESSION_LZ4_LEVEL_CONFIG)),

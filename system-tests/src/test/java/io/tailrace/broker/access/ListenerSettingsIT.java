@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.tailrace.broker.BrokerFixture;
-import io.tailrace.support.Http;
 import io.tailrace.broker.net.RawClient;
+import io.tailrace.support.Http;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -51,15 +51,24 @@ class ListenerSettingsIT {
     static void start() throws Exception {
         node = BrokerFixture.start(
                 dir.resolve("data"),
-                "listeners", "PLAINTEXT://127.0.0.1:0,FEW://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0",
-                "listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,FEW:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,SSL:SSL",
-                "ssl.keystore.location", new Certificates(dir).identity("server").toString(),
-                "ssl.keystore.password", Certificates.PASSWORD,
-                "sasl.enabled.mechanisms", "PLAIN",
-                "listener.name.sasl_plaintext.plain.sasl.jaas.config", MODULE + "user_carol=\"cabbage\";",
-                REAUTH, "3600000",
-                "http.authentication", "basic",
-                WEB_USERS, MODULE + "user_carol=\"cabbage\";");
+                "listeners",
+                "PLAINTEXT://127.0.0.1:0,FEW://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0",
+                "listener.security.protocol.map",
+                "PLAINTEXT:PLAINTEXT,FEW:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,SSL:SSL",
+                "ssl.keystore.location",
+                new Certificates(dir).identity("server").toString(),
+                "ssl.keystore.password",
+                Certificates.PASSWORD,
+                "sasl.enabled.mechanisms",
+                "PLAIN",
+                "listener.name.sasl_plaintext.plain.sasl.jaas.config",
+                MODULE + "user_carol=\"cabbage\";",
+                REAUTH,
+                "3600000",
+                "http.authentication",
+                "basic",
+                WEB_USERS,
+                MODULE + "user_carol=\"cabbage\";");
         admin = node.admin();
     }
 
@@ -151,7 +160,8 @@ class ListenerSettingsIT {
 
     private static int statusFor(String login) throws Exception {
         String header = "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8));
-        return Http.get(node.web() + "/v1/admin/cluster", "Authorization", header).statusCode();
+        return Http.get(node.web() + "/v1/admin/cluster", "Authorization", header)
+                .statusCode();
     }
 
     @Test

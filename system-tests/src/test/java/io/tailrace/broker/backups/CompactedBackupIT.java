@@ -77,7 +77,8 @@ class CompactedBackupIT {
 
     private static long largeObjects(Path store) throws IOException {
         try (Stream<Path> folders = Files.list(store);
-                Stream<Path> objects = Files.list(folders.findFirst().orElseThrow().resolve("data"))) {
+                Stream<Path> objects =
+                        Files.list(folders.findFirst().orElseThrow().resolve("data"))) {
             return objects.filter(file -> file.toFile().length() > LARGE_BYTES).count();
         }
     }

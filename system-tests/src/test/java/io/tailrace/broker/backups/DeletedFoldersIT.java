@@ -37,7 +37,12 @@ class DeletedFoldersIT {
             assertThat(run(minio.settings("remote.storage", "bucket"), "tiering", "list"))
                     .doesNotContain(tiered)
                     .endsWith("exit 0");
-            assertThat(run(minio.settings("backup", "bucket"), "restore", "--list", "-o", "backup.secret=" + Backups.SECRET))
+            assertThat(run(
+                            minio.settings("backup", "bucket"),
+                            "restore",
+                            "--list",
+                            "-o",
+                            "backup.secret=" + Backups.SECRET))
                     .doesNotContain(backup)
                     .containsIgnoringCase("no backup");
         }

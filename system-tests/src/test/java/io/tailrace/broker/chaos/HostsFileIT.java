@@ -11,13 +11,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
-import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -37,7 +37,8 @@ class HostsFileIT {
         Path hosts = dir.resolve("hosts");
         List<String> prefix = List.of("env", "JAVA_TOOL_OPTIONS=-Djdk.net.hosts.file=" + hosts);
         List<Place> places = IntStream.of(1, 2)
-                .mapToObj(id -> new Place("127.0.0.1", FreePorts.one(), FreePorts.inARow(3), dir.resolve("data" + id), prefix))
+                .mapToObj(id ->
+                        new Place("127.0.0.1", FreePorts.one(), FreePorts.inARow(3), dir.resolve("data" + id), prefix))
                 .toList();
         String first = "node1.test:" + places.getFirst().clusterPort();
         String second = "node2.test:" + places.getLast().clusterPort();
@@ -45,23 +46,32 @@ class HostsFileIT {
                 Admin admin = cluster.admin(1)) {
             write(hosts, "127.0.0.99");
             cluster.start(1, "cluster.listener", first, "controller.quorum.bootstrap.servers", first);
-            cluster.eventually(() -> assertThat(admin.describeCluster().nodes().get()).hasSize(1));
+            cluster.eventually(
+                    () -> assertThat(admin.describeCluster().nodes().get()).hasSize(1));
 
             write(hosts, "127.0.0.12");
             cluster.start(2, "cluster.listener", second, "controller.quorum.bootstrap.servers", first);
 
-            cluster.eventually(() -> assertThat(admin.describeCluster().nodes().get()).hasSize(2));
-            NewTopic topic = new NewTopic("orders", Map.of(0, List.of(2, 1))).configs(Map.of("min.insync.replicas", "2"));
+            cluster.eventually(
+                    () -> assertThat(admin.describeCluster().nodes().get()).hasSize(2));
+            NewTopic topic =
+                    new NewTopic("orders", Map.of(0, List.of(2, 1))).configs(Map.of("min.insync.replicas", "2"));
             admin.createTopics(List.of(topic)).all().get();
             try (var producer = new KafkaProducer<>(
                     Map.of("bootstrap.servers", cluster.address(1)), new StringSerializer(), new StringSerializer())) {
-                assertThat(producer.send(new ProducerRecord<>("orders", "copied by node 1")).get().offset()).isZero();
+                assertThat(producer.send(new ProducerRecord<>("orders", "copied by node 1"))
+                                .get()
+                                .offset())
+                        .isZero();
             }
         }
     }
 
     private static void write(Path hosts, String addressOfSecond) throws IOException {
         String lines = "127.0.0.1 localhost\n127.0.0.11 node1.test\n" + addressOfSecond + " node2.test\n";
-        Files.move(Files.writeString(hosts.resolveSibling("hosts.new"), lines), hosts, StandardCopyOption.REPLACE_EXISTING);
+        Files.move(
+                Files.writeString(hosts.resolveSibling("hosts.new"), lines),
+                hosts,
+                StandardCopyOption.REPLACE_EXISTING);
     }
 }

@@ -104,9 +104,6 @@ final class KnownDifferences {
             known(
                     "DESCRIBE_CONFIGS \\S+\\.configs\\[]: \\[log.cleaner.threads] / \\[]",
                     "A node's keys without effect here are told if they are set."),
-            known(
-                    "DESCRIBE_CONFIGS \\S+\\[max.decompressed.message.bytes].synonyms\\[]: .* / \\[]",
-                    "max.decompressed.message.bytes is set for a topic, not for a node."),
             known("DESCRIBE_PRODUCERS \\S+error_code: 17 / 3", "A topic with an invalid name is one that there is not.")
                     .seldomSeen(),
             trace(

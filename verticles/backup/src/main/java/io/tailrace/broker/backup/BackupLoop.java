@@ -143,7 +143,8 @@ final class BackupLoop implements BackupDriver.Host {
         try {
             return driver.attempt();
         } catch (StoreLostException lost) {
-            String reason = Deadlines.reason(lost) + " If the backup is lost, begin a new one with: tailrace backup new";
+            String reason =
+                    Deadlines.reason(lost) + " If the backup is lost, begin a new one with: tailrace backup new";
             if (!logged.equals(reason)) {
                 LOG.error("the backup to {} makes no points: {}", rules.address(), reason);
                 logged = reason;

@@ -222,8 +222,10 @@ final class BackupDriverTest {
             assertThat(next(roomy)).isEmpty();
         }
 
-        assertThat(compactedCopy(roomy).extents().stream().anyMatch(it -> it.level() > 0)).isEqualTo(merges);
-        assertThat(roomy.restore("c")).containsAll(logs.expected().get(logs.key("c")).entries());
+        assertThat(compactedCopy(roomy).extents().stream().anyMatch(it -> it.level() > 0))
+                .isEqualTo(merges);
+        assertThat(roomy.restore("c"))
+                .containsAll(logs.expected().get(logs.key("c")).entries());
     }
 
     private void overwriteAndCompact() {

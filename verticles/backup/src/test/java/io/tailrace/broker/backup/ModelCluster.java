@@ -88,7 +88,10 @@ final class ModelCluster implements BackupDriver.Host {
     private Map<Integer, BackupCall> ask(Map<Integer, ? extends BackupCall> calls, long timeoutMs) {
         Map<Integer, BackupCall> responses = new TreeMap<>();
         calls.forEach((node, call) -> responses.put(
-                node, new ExtentCopier(folder(), logs, random, () -> true, 500).copy((BackupCall.UploadRanges) call).withHold(tombstoneHoldMs)));
+                node,
+                new ExtentCopier(folder(), logs, random, () -> true, 500)
+                        .copy((BackupCall.UploadRanges) call)
+                        .withHold(tombstoneHoldMs)));
         return responses;
     }
 

@@ -138,7 +138,8 @@ final class ForeignKeys {
     static boolean hasIgnoredPrefix(String name) {
         return ListenerKeys.plain(name)
                 .filter(key -> KafkaKeys.isKnown(key) && protection(key).isEmpty())
-                .filter(key -> SecurityConfig.KEYS.stream().noneMatch(it -> it.name().equals(key)))
+                .filter(key ->
+                        SecurityConfig.KEYS.stream().noneMatch(it -> it.name().equals(key)))
                 .isPresent();
     }
 

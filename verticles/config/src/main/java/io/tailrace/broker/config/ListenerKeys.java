@@ -49,7 +49,8 @@ final class ListenerKeys {
         return key.equals(SecurityConfig.JAAS.name())
                 || key.equals(SecurityConfig.MAX_REAUTH_MS.name())
                 || (mechanism.equalsIgnoreCase(SecurityConfig.OAUTHBEARER)
-                        && (OF_ISSUER.contains(key) || TokenIssuer.HANDLER.name().equals(mechanism + "." + key)));
+                        && (OF_ISSUER.contains(key)
+                                || TokenIssuer.HANDLER.name().equals(mechanism + "." + key)));
     }
 
     /** Returns true for the login module of a SCRAM mechanism, which Kafka requires and which has no options for a server. */

@@ -101,7 +101,8 @@ public record ListenersConfig(
         try {
             host = host.isEmpty() ? InetAddress.getLocalHost().getCanonicalHostName() : host;
         } catch (UnknownHostException unresolved) {
-            settings.problem("advertised.listeners: the name of this machine cannot be resolved: " + unresolved.getMessage());
+            settings.problem(
+                    "advertised.listeners: the name of this machine cannot be resolved: " + unresolved.getMessage());
         }
         int boundPort = bound.stream()
                 .filter(it -> it.name().equals(address.name()))

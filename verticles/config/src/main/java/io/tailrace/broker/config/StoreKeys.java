@@ -137,8 +137,9 @@ final class StoreKeys {
             S3Login login = new S3Login(id.get(), secret.orElseThrow(), "");
             return () -> login;
         }
-        return () ->
-                file.isPresent() ? S3Login.fromFile(Path.of(file.get()), s3) : S3Login.fromEnvironment(System.getenv(), s3);
+        return () -> file.isPresent()
+                ? S3Login.fromFile(Path.of(file.get()), s3)
+                : S3Login.fromEnvironment(System.getenv(), s3);
     }
 
     /** Splits a list of secrets. Only line breaks separate them, because a secret may contain commas and spaces. */

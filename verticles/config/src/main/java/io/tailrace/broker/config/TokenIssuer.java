@@ -109,8 +109,7 @@ public record TokenIssuer(
 
     /** Returns the {@code ssl.*} options of the login module, where Kafka reads them too. */
     private static Map<String, String> tls(Settings settings, ListenerAddress listener) {
-        Map<String, String> tls =
-                new HashMap<>(SecurityConfig.loginOptions(settings, listener, OAUTHBEARER));
+        Map<String, String> tls = new HashMap<>(SecurityConfig.loginOptions(settings, listener, OAUTHBEARER));
         tls.keySet().removeIf(option -> !option.startsWith("ssl."));
         try {
             TlsStores.of(tls);

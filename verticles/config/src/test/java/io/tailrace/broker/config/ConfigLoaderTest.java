@@ -217,8 +217,8 @@ class ConfigLoaderTest {
 
     @Test
     void anAdvertisedListenerWithoutAHostHasTheMachinesName() throws IOException {
-        BrokerConfig config = BrokerConfig.of(
-                Map.of("listeners", "PLAINTEXT://:9092", "advertised.listeners", "PLAINTEXT://:19092"));
+        BrokerConfig config =
+                BrokerConfig.of(Map.of("listeners", "PLAINTEXT://:9092", "advertised.listeners", "PLAINTEXT://:19092"));
         assertThat(join(config.listeners().advertised()))
                 .isEqualTo("PLAINTEXT://" + InetAddress.getLocalHost().getCanonicalHostName() + ":19092");
         assertThatThrownBy(() -> BrokerConfig.of(Map.of("advertised.listeners", "PLAINTEXT://0.0.0.0:9092")))
@@ -405,7 +405,11 @@ class ConfigLoaderTest {
                 "org.apache.kafka.common.security.plain.PlainLoginModule required user_a=\"b\" user_c=\"d\";"));
         assertThat(config.security().sasl().get("SASL_PLAINTEXT"))
                 .isEqualTo(new SecurityConfig.Sasl(
-                        List.of("PLAIN"), Map.of("a", "b", "c", "d"), Optional.empty(), Optional.empty(), Map.of("PLAIN", 0L)));
+                        List.of("PLAIN"),
+                        Map.of("a", "b", "c", "d"),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Map.of("PLAIN", 0L)));
     }
 
     private Path file(String text) throws IOException {

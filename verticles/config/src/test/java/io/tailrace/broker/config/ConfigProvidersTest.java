@@ -77,7 +77,10 @@ final class ConfigProvidersTest {
 
         Command.of("sh", "-c", copy).in(dir).run().assertSuccess();
 
-        assertThat(new ConfigLoader().file(dir.resolve("trial.properties")).load().explicit())
+        assertThat(new ConfigLoader()
+                        .file(dir.resolve("trial.properties"))
+                        .load()
+                        .explicit())
                 .containsEntry("backup.secret", "the secret of the backup")
                 .doesNotContainKey("backup.to");
     }

@@ -28,11 +28,13 @@ import org.junit.jupiter.api.Test;
 class KafkaKeysComparisonTest {
 
     private static final String PREFIX = "listener.name.outside.";
-    private static final List<String> MECHANISMS = List.of("plain", "scram-sha-256", "scram-sha-512", "oauthbearer", "gssapi");
+    private static final List<String> MECHANISMS =
+            List.of("plain", "scram-sha-256", "scram-sha-512", "oauthbearer", "gssapi");
 
     /** The keys that Kafka reads with a listener's prefix: those of its channel builders, connection quotas and acceptors. */
-    private static final Pattern OF_LISTENER = Pattern.compile("ssl\\..*|sasl\\..*|principal\\.builder\\.class"
-            + "|connections\\.max\\.reauth\\.ms|max\\.connections|max\\.connection\\.creation\\.rate|num\\.network\\.threads");
+    private static final Pattern OF_LISTENER = Pattern.compile(
+            "ssl\\..*|sasl\\..*|principal\\.builder\\.class"
+                    + "|connections\\.max\\.reauth\\.ms|max\\.connections|max\\.connection\\.creation\\.rate|num\\.network\\.threads");
 
     /** The keys that Kafka reads with any mechanism's prefix. With that of OAUTHBEARER, it also reads sasl.oauthbearer.*. */
     private static final Set<String> OF_MECHANISM = Set.of(
@@ -70,7 +72,9 @@ class KafkaKeysComparisonTest {
         }
         SAMPLES.putAll(NODE);
         SAMPLES.put("log.preallocate", "true");
-        SAMPLES.put("principal.builder.class", "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder");
+        SAMPLES.put(
+                "principal.builder.class",
+                "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder");
         SAMPLES.put("ssl.engine.factory.class", "org.apache.kafka.common.security.ssl.DefaultSslEngineFactory");
         SAMPLES.put("sasl.jaas.config", "org.apache.kafka.common.security.plain.PlainLoginModule required;");
     }
@@ -89,7 +93,8 @@ class KafkaKeysComparisonTest {
     @Test
     void theManualListsExactlyTheDynamicKeysWithoutEffect() throws IOException {
         BrokerConfig node = BrokerConfig.of(NODE);
-        List<String> dynamic = SAMPLES.keySet().stream().filter(KafkaKeys::isDynamic).toList();
+        List<String> dynamic =
+                SAMPLES.keySet().stream().filter(KafkaKeys::isDynamic).toList();
         List<String> idle = dynamic.stream()
                 .filter(key -> !THROTTLES.contains(key))
                 .filter(key -> isIdle(key, node.with(Map.of(key, SAMPLES.get(key)))))
@@ -97,7 +102,8 @@ class KafkaKeysComparisonTest {
 
         List<Pattern> listed = listedAsIdle();
 
-        assertThat(dynamic.stream().filter(key -> listed.stream().anyMatch(it -> it.matcher(key).matches())))
+        assertThat(dynamic.stream().filter(key -> listed.stream()
+                        .anyMatch(it -> it.matcher(key).matches())))
                 .containsExactlyElementsOf(idle);
         assertThat(listed).allSatisfy(pattern -> assertThat(idle).anyMatch(pattern.asMatchPredicate()));
     }
@@ -106,7 +112,9 @@ class KafkaKeysComparisonTest {
         return Files.readAllLines(Golden.REPOSITORY.resolve("docs/compatibility.md")).stream()
                 .dropWhile(line -> !line.startsWith("| dynamic keys without effect |"))
                 .takeWhile(line -> line.startsWith("|"))
-                .flatMap(row -> Pattern.compile("`([^`]+)`").matcher(row.split("\\|", -1)[1]).results())
+                .flatMap(row -> Pattern.compile("`([^`]+)`")
+                        .matcher(row.split("\\|", -1)[1])
+                        .results())
                 .map(key -> Pattern.compile(key.group(1).replace(".", "\\.").replace("*", ".*")))
                 .toList();
     }
@@ -115,7 +123,9 @@ class KafkaKeysComparisonTest {
     void eachKeyThatKafkaReadsForAListenerWorksThereOrCausesAWarning() {
         SAMPLES.keySet().stream().filter(OF_LISTENER.asMatchPredicate()).forEach(key -> {
             String name = PREFIX + key;
-            assertThat(ListenerKeys.isSupported(name)).as(name).isEqualTo(KnownKeys.find(key).isPresent());
+            assertThat(ListenerKeys.isSupported(name))
+                    .as(name)
+                    .isEqualTo(KnownKeys.find(key).isPresent());
             assertWorksOrWarns(name, SAMPLES.get(key));
         });
     }
@@ -127,7 +137,8 @@ class KafkaKeysComparisonTest {
             Stream.concat(OF_MECHANISM.stream(), mechanism.equals("oauthbearer") ? own : Stream.empty())
                     .forEach(key -> {
                         String name = PREFIX + mechanism + "." + key;
-                        assertThat(ListenerKeys.isSupported(name) || KnownKeys.find(key).isEmpty())
+                        assertThat(ListenerKeys.isSupported(name)
+                                        || KnownKeys.find(key).isEmpty())
                                 .as(name)
                                 .isTrue();
                         assertWorksOrWarns(name, SAMPLES.get(key));
@@ -137,14 +148,17 @@ class KafkaKeysComparisonTest {
 
     private static void assertWorksOrWarns(String name, String value) {
         BrokerConfig config = load(name, value);
-        assertThat(ListenerKeys.isSupported(name) || isIdle(name, config)).as(name).isTrue();
+        assertThat(ListenerKeys.isSupported(name) || isIdle(name, config))
+                .as(name)
+                .isTrue();
     }
 
     @Test
     void aPrefixThatKafkaIgnoresCausesAWarningInAFileAndIsRejectedAtRunTime() {
         SAMPLES.keySet().stream()
                 .filter(OF_LISTENER.asMatchPredicate().negate())
-                .filter(key -> !key.matches("(authorizer|delegation|security|super|allow)\\..*|.*\\.policy\\.class\\.name"))
+                .filter(key ->
+                        !key.matches("(authorizer|delegation|security|super|allow)\\..*|.*\\.policy\\.class\\.name"))
                 .forEach(key -> assertThat(isIdle(PREFIX + key, load(PREFIX + key, SAMPLES.get(key))))
                         .as(key)
                         .isTrue());
@@ -164,12 +178,18 @@ class KafkaKeysComparisonTest {
     @Test
     void aMechanismsValueGoesBeforeItsListenersAndThatBeforeTheNodes() {
         BrokerConfig config = load(
-                "connections.max.reauth.ms", "1",
-                PREFIX + "connections.max.reauth.ms", "2",
-                PREFIX + "plain.connections.max.reauth.ms", "3",
-                PREFIX + "sasl.oauthbearer.expected.issuer", "of the listener",
-                PREFIX + "oauthbearer.sasl.oauthbearer.expected.issuer", "of the mechanism",
-                PREFIX + "max.connections", "4");
+                "connections.max.reauth.ms",
+                "1",
+                PREFIX + "connections.max.reauth.ms",
+                "2",
+                PREFIX + "plain.connections.max.reauth.ms",
+                "3",
+                PREFIX + "sasl.oauthbearer.expected.issuer",
+                "of the listener",
+                PREFIX + "oauthbearer.sasl.oauthbearer.expected.issuer",
+                "of the mechanism",
+                PREFIX + "max.connections",
+                "4");
 
         SecurityConfig.Sasl sasl = config.security().sasl().get("OUTSIDE");
         assertThat(sasl.maxReauthMs()).isEqualTo(Map.of("PLAIN", 3L, "SCRAM-SHA-256", 2L, "OAUTHBEARER", 2L));
@@ -186,7 +206,9 @@ class KafkaKeysComparisonTest {
                 PREFIX + "gssapi.connections.max.reauth.ms",
                 PREFIX + "ssl.keystore.location")) {
             assertThat(isIdle(name, load(name, "1"))).as(name).isTrue();
-            assertThat(isIdle(name, BrokerConfig.of(NODE).with(Map.of(name, "1")))).as(name).isTrue();
+            assertThat(isIdle(name, BrokerConfig.of(NODE).with(Map.of(name, "1"))))
+                    .as(name)
+                    .isTrue();
         }
     }
 
@@ -197,7 +219,8 @@ class KafkaKeysComparisonTest {
     }
 
     private static boolean isIdle(String name, BrokerConfig config) {
-        return config.warnings().stream().anyMatch(line -> line.startsWith(name + " ") && line.contains("does nothing"));
+        return config.warnings().stream()
+                .anyMatch(line -> line.startsWith(name + " ") && line.contains("does nothing"));
     }
 
     private static BrokerConfig load(String... settings) {

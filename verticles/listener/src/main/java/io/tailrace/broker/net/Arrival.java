@@ -136,7 +136,9 @@ final class Arrival extends ChannelInboundHandlerAdapter {
                 // A health check of a spare port sends nothing, and is not worth a warning.
                 HangUpWatch.noticeHangUp(channel);
                 channel.config().setAutoRead(true);
-                schedule(() -> Channels.close(channel), services.config().connections().authenticationMs());
+                schedule(
+                        () -> Channels.close(channel),
+                        services.config().connections().authenticationMs());
             } else {
                 turnAway(nodeId);
             }

@@ -53,10 +53,12 @@ final class StateMetersTest implements MetadataView {
     void aNodeWithStorageIsDownWhileItIsFencedAndRegistered() {
         new StateMeters(registry, this);
         for (int node = 1; node <= 3; node++) {
-            apply(new MetadataRecord.BrokerRegistered(node, node, new Uuid(1, node), List.of(), Optional.empty(), false));
+            apply(new MetadataRecord.BrokerRegistered(
+                    node, node, new Uuid(1, node), List.of(), Optional.empty(), false));
             apply(new MetadataRecord.BrokerFencingChanged(node, node, node > 1));
         }
-        apply(new MetadataRecord.ConfigChanged(ConfigTarget.broker(3), Map.of(ScalingNodes.STATELESS, "true"), List.of()));
+        apply(new MetadataRecord.ConfigChanged(
+                ConfigTarget.broker(3), Map.of(ScalingNodes.STATELESS, "true"), List.of()));
         assertThat(gauge("tailrace.cluster.nodes.down")).isOne();
 
         apply(new MetadataRecord.BrokerUnregistered(2, 2));

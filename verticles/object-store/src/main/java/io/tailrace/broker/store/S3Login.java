@@ -27,7 +27,8 @@ public record S3Login(String keyId, String secretKey, String sessionToken) {
     public static S3Login fromEnvironment(Map<String, String> variables, String prefix) throws IOException {
         return of(
                 variables,
-                "no credentials for the bucket: set " + prefix + "access.key.id and " + prefix + "secret.access.key, or "
+                "no credentials for the bucket: set " + prefix + "access.key.id and " + prefix
+                        + "secret.access.key, or "
                         + prefix + "credentials.file, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; on EC2, set "
                         + prefix + "instance.role=true");
     }

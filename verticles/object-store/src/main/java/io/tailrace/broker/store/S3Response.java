@@ -26,7 +26,11 @@ record S3Response(int status, Buffer body) {
 
     /** Whether the same request may succeed in a moment. */
     boolean isTransient() {
-        return status == 408 || status == 409 || status == 429 || status >= 500 || (status == 400 && error().contains("RequestTimeout"));
+        return status == 408
+                || status == 409
+                || status == 429
+                || status >= 500
+                || (status == 400 && error().contains("RequestTimeout"));
     }
 
     /** The texts of the elements of the XML body, by name. */

@@ -82,8 +82,8 @@ final class S3Store implements ObjectStore {
                 new HttpClientOptions().setKeepAliveTimeout(KEEP_ALIVE_S).setMaxChunkSize(CHUNK_BYTES),
                 new PoolOptions().setHttp1MaxSize(MAX_CONNECTIONS));
         this.login = address.role()
-                .<S3Login.Source>map(
-                        role -> new RoleLogin(() -> role.lease(this::askForLogin, deadlines, timeoutMs), address, clock))
+                .<S3Login.Source>map(role ->
+                        new RoleLogin(() -> role.lease(this::askForLogin, deadlines, timeoutMs), address, clock))
                 .orElse(address.login());
     }
 
@@ -262,7 +262,10 @@ final class S3Store implements ObjectStore {
                     return response;
                 }
                 if (isBadDigest(response)) {
-                    LOG.warn("{} was damaged on its way to {}; sending it again", request.encodedPath(), address.endpoint());
+                    LOG.warn(
+                            "{} was damaged on its way to {}; sending it again",
+                            request.encodedPath(),
+                            address.endpoint());
                 }
             } catch (IOException failed) {
                 if (attempt == ATTEMPTS || (body != null && failed.getCause() instanceof TimeoutException)) {

@@ -195,9 +195,11 @@ final class ObjectStoreTest {
             minio.createBucket("bucket");
             minio.enableVersions("bucket");
             S3Login login = new S3Login(Minio.ACCESS_KEY, Minio.SECRET_KEY, "");
-            var address = new StoreAddress.InBucket(URI.create(minio.endpoint()), "us-east-1", "bucket", "", () -> login);
+            var address =
+                    new StoreAddress.InBucket(URI.create(minio.endpoint()), "us-east-1", "bucket", "", () -> login);
             try (ObjectStore store = address.open(vertx, PATIENCE_MS, dir)) {
-                for (String name : List.of("old/data/a", "old/points/b", "used/data/a", "used/data/b", "used/points/c")) {
+                for (String name :
+                        List.of("old/data/a", "old/points/b", "used/data/a", "used/data/b", "used/points/c")) {
                     write(store, name, new byte[1]);
                     if (!name.endsWith("c")) {
                         store.delete(name);

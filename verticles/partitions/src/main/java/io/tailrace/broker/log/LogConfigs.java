@@ -68,9 +68,7 @@ final class LogConfigs {
         if (config.segments().preallocated()) {
             LOG.warn("topic={}: preallocate does nothing, segments take their space as they are written", topic.name());
         }
-        return isTiered(topic)
-                ? RemoteStorageConfig.of(node, topic.configs()).localLog(config)
-                : config;
+        return isTiered(topic) ? RemoteStorageConfig.of(node, topic.configs()).localLog(config) : config;
     }
 
     /** Drops the cached settings of a deleted topic. */

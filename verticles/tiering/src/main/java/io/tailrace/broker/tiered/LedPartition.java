@@ -166,9 +166,7 @@ final class LedPartition {
      */
     private @Nullable TieringPlan plan() {
         RemoteLog remote = remote();
-        return remote == null || local == null || describedFrom != remote.endOffset()
-                ? null
-                : plan(remote, local);
+        return remote == null || local == null || describedFrom != remote.endOffset() ? null : plan(remote, local);
     }
 
     private TieringPlan plan(RemoteLog remote, DescribeSegments.Reply segments) {

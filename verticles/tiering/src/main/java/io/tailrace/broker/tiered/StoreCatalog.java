@@ -74,12 +74,7 @@ public record StoreCatalog(ObjectStore store, TieringSettings settings) {
             }
         }
         return new StoreListing(
-                settings.address().toString(),
-                ownFolder,
-                List.copyOf(folders),
-                topics,
-                partitions,
-                problems);
+                settings.address().toString(), ownFolder, List.copyOf(folders), topics, partitions, problems);
     }
 
     /** Returns the topics of a folder, sorted by name. Of two topics with one name, the older one was deleted. */

@@ -17,7 +17,8 @@ import java.util.List;
  *     as remote and as local
  * @param quietMs the time since the last write to the partition
  */
-record TieringPlan(RemoteLog remote, DescribeSegments.Reply local, RemoteStorageConfig config, long nowMs, long quietMs) {
+record TieringPlan(
+        RemoteLog remote, DescribeSegments.Reply local, RemoteStorageConfig config, long nowMs, long quietMs) {
     /** Returns the log start offset that {@link DeletionRule#logStart} allows. */
     long startOffset(boolean isRestoring) {
         return DeletionRule.logStart(

@@ -37,7 +37,8 @@ public record NodeSettings(
      * behalf of all, because a node ignores its dynamic settings while one of them is invalid.
      */
     static List<ConfigChange> loadedDefaults(ConfigChanges.Resource resource) {
-        boolean isOfAll = resource.type() == ConfigResource.Type.BROKER && resource.name().isEmpty();
+        boolean isOfAll =
+                resource.type() == ConfigResource.Type.BROKER && resource.name().isEmpty();
         return resource.changes().stream()
                 .filter(it -> isOfAll && it.operation() == ConfigOperation.SET && KafkaKeys.isDynamic(it.key()))
                 .toList();
