@@ -69,7 +69,7 @@ final class LogCleaning {
             return OptionalDouble.empty();
         }
         CompactionPlan plan = CompactionPolicy.plan(
-                snapshot(loaded, highWatermark, List.of(), Map.of()),
+                snapshot(loaded, highWatermark, Long.MAX_VALUE, List.of(), Map.of()),
                 state.shard().timestamp(nowMs));
         return plan.isDue() ? OptionalDouble.of(plan.dirtyRatio()) : OptionalDouble.empty();
     }
@@ -104,7 +104,7 @@ final class LogCleaning {
     }
 
     /** Implements {@link PartitionLog#claimForCleaning}: returns a plan for a compaction pass if one is due. */
-    Optional<ClaimedPlan> claim(long highWatermark, long nowMs) {
+    Optional<ClaimedPlan> claim(long highWatermark, long keepsDeletionsFrom, long nowMs) {
         if (dirtyRatio(highWatermark, nowMs).isEmpty()) {
             return Optional.empty();
         }
@@ -121,13 +121,13 @@ final class LogCleaning {
         claim = given;
         return Optional.of(new ClaimedPlan(
                 CompactionPolicy.plan(
-                        snapshot(loaded, highWatermark, aborted, lastBatches),
+                        snapshot(loaded, highWatermark, keepsDeletionsFrom, aborted, lastBatches),
                         state.shard().timestamp(nowMs)),
                 given));
     }
 
     private CleanableLog snapshot(
-            LoadedLog loaded, long highWatermark, List<AbortedTransaction> aborted, Map<Long, LastBatch> lastBatches) {
+            LoadedLog loaded, long highWatermark, long keepsDeletionsFrom, List<AbortedTransaction> aborted, Map<Long, LastBatch> lastBatches) {
         Segments segments = loaded.segments();
         List<SealedSegment> sealed = new ArrayList<>();
         for (int i = 0; i + 1 < segments.all().size(); i++) {
@@ -148,7 +148,8 @@ final class LogCleaning {
                         state.logStartOffset(),
                         cleanedEndOffset,
                         segments.active().baseOffset(),
-                        loaded.producers().lastStableOffset(highWatermark)),
+                        loaded.producers().lastStableOffset(highWatermark),
+ keepsDeletionsFrom),
                 aborted,
                 lastBatches);
     }

@@ -167,6 +167,12 @@ final class LogFiles {
         return known;
     }
 
+    /** Returns true if a producer snapshot lies in this range, including both ends. */
+    boolean hasSnapshotBetween(long from, long to) {
+        Long found = snapshots().ceiling(from);
+        return found != null && found <= to;
+    }
+
     private Path snapshotFile(long offset) {
         return file(SegmentFiles.name(offset, SegmentFiles.PRODUCER_SNAPSHOT));
     }

@@ -57,6 +57,7 @@ final class LogState {
     private long nextOffset;
     private long sizeBytes;
     private long forgottenUpTo;
+    private long committedOffset;
     private long idleRetentionMs = UNKNOWN;
 
     /** The greatest timestamp of the first segment when the log was unloaded. */
@@ -100,6 +101,7 @@ final class LogState {
         this.nextOffset = known.endOffset();
         this.sizeBytes = known.sizeBytes();
         this.forgottenUpTo = known.forgottenUpTo();
+        this.committedOffset = known.committedOffset();
         this.syncs.syncedTo(known.recoveryPoint());
         this.tickets = new LogTickets(this, known);
         this.cleaning = new LogCleaning(this, known.cleanedEndOffset());
@@ -212,6 +214,22 @@ final class LogState {
         nextOffset = offset;
     }
 
+    long committedOffset() {
+        return committedOffset;
+    }
+
+    void committedOffset(long offset) {
+        committedOffset = offset;
+    }
+
+    /** Lowers the committed offset to the end of a log that has become shorter, because other records will follow. */
+    void limitCommittedOffset() {
+        if (committedOffset > logEndOffset) {
+            committedOffset = logEndOffset;
+            shard.requestCheckpoint(partition);
+        }
+    }
+
     long sizeBytes() {
         recoverIfNeeded();
         return sizeBytes;
@@ -230,7 +248,8 @@ final class LogState {
                 tickets.journalFloor(),
                 cleaning.cleanedEndOffset(),
                 forgottenUpTo(),
-                tickets.pendingEpochs());
+                tickets.pendingEpochs(),
+                committedOffset);
     }
 
     private long forgottenUpTo() {
@@ -382,6 +401,7 @@ final class LogState {
         if (before instanceof Unrecovered unrecovered) {
             wasCutByRecovery |= found.wasCut();
             recover(unrecovered.recovery(), found);
+            limitCommittedOffset();
         } else if (logEndOffset > syncs.syncedEndOffset() || found.wasCut()) {
             // Schedule a sync for the batches above the recovery point and for a removed torn tail, even if nothing
             // more is appended.

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log;
 
+import io.tailrace.log.producer.ProducerSnapshot;
+import io.tailrace.log.producer.ProducerDescription;
+import java.util.List;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.recovery.LoadedLog;
 import io.tailrace.log.segment.Segments;
@@ -30,10 +33,30 @@ record LogTruncation(LogState state, Staging staging) {
                     state.logStartOffset());
             return state.logStartOffset();
         }
+        keepProducersOfDeletedBatches(loaded, end);
         state.tickets().beforeTruncation(loaded, end, state.orderedStartOffset());
         complete(() ->
                 cut(loaded, loaded.segments().truncateTo(offset, state.config().segments())));
         return state.logEndOffset();
+    }
+
+    /**
+     * Writes a producer snapshot at the log's start, if a truncation to {@code end} would leave none. A replay cannot find the
+     * batches that retention has deleted, and their producers may still retry them.
+     */
+    private void keepProducersOfDeletedBatches(LoadedLog loaded, long end) {
+        long start = state.logStartOffset();
+        List<ProducerDescription> deleted = loaded.producers().remembered().stream()
+                .filter(entry -> entry.lastOffset() >= 0 && entry.lastOffset() < start)
+                .toList();
+        if (!deleted.isEmpty()
+                && !state.files().hasSnapshotBetween(loaded.segments().first().baseOffset(), end)) {
+            LogState.ifSpace(() -> {
+                state.files()
+                        .writeSnapshot(start, ProducerSnapshot.encode(deleted).array());
+                state.files().snapshotSync(start).run();
+            });
+        }
     }
 
     /** Implements {@link PartitionLog#truncateFullyAndStartAt}: empties the log and restarts it at {@code offset}. */
@@ -66,6 +89,7 @@ record LogTruncation(LogState state, Staging staging) {
 
     private void cut(LoadedLog loaded, long endOffset) {
         state.endAt(endOffset);
+        state.limitCommittedOffset();
         state.sizeBytes(loaded.segments().sizeBytes());
         loaded.epochs().truncateFromEnd(endOffset);
         state.tickets().epochsRewritten(loaded.epochs());

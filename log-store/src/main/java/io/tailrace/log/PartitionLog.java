@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * One partition's log on this node. Owned by one {@link ShardLog} and by its thread; nothing here is thread-safe.
  *
  * <p>Four offsets, each at most the next: {@link #logStartOffset} &le; {@link #durableEndOffset} &le;
- * {@link #logEndOffset} &le; {@link #nextOffset}. The high watermark is not known here: methods that must respect it
+ * {@link #logEndOffset} &le; {@link #nextOffset}. The log only stores the high watermark: methods that must respect it
  * take it as an argument.
  *
  * <p>{@link #append} stages batches; {@link ShardLog#endTurn} writes them and returns the failures. After a device
@@ -403,7 +403,17 @@ public final class PartitionLog {
      * @param highWatermark the upper bound for compaction
      */
     public Optional<ClaimedPlan> claimForCleaning(long highWatermark, long nowMs) {
-        return state.guarded(() -> state.cleaning().claim(highWatermark, nowMs));
+        return claimForCleaning(highWatermark, Long.MAX_VALUE, nowMs);
+    }
+
+    /** Like {@link #claimForCleaning(long, long)}, but the pass keeps all tombstones and markers from an offset on. */
+    public Optional<ClaimedPlan> claimForCleaning(long highWatermark, long keepsDeletionsFrom, long nowMs) {
+        return state.guarded(() -> state.cleaning().claim(highWatermark, keepsDeletionsFrom, nowMs));
+    }
+
+    /** Aborts a running compaction pass. The segments that it has replaced stay. */
+    public void abortCleaning() {
+        state.cleaning().revokeClaim();
     }
 
     /**
@@ -433,8 +443,14 @@ public final class PartitionLog {
         return state.cleaning().cleanedEndOffset();
     }
 
-    /** Stops tracking the transactions whose markers are below the high watermark. */
+    /** Returns the last high watermark that the log was told, or that its checkpoint has. The true one may be higher. */
+    public long committedOffset() {
+        return Math.min(logEndOffset(), state.committedOffset());
+    }
+
+    /** Notes the high watermark for the next checkpoint, and stops tracking the transactions whose markers are below it. */
     public void onHighWatermark(long highWatermark) {
+        state.committedOffset(highWatermark);
         LoadedLog inMemory = state.inMemory();
         if (inMemory != null) {
             inMemory.producers().onHighWatermark(highWatermark);
@@ -524,7 +540,8 @@ public final class PartitionLog {
                 logDir.journal().lastSequence(),
                 old.cleaning().cleanedEndOffset(),
                 loaded.producers().forgottenUpTo(),
-                List.of());
+                List.of(),
+                old.committedOffset());
         Disk disk = old.shard().resources().disk();
         try {
             old.files().moveTo(aside, old::retire);

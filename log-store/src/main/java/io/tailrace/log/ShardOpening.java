@@ -120,8 +120,12 @@ final class ShardOpening {
         long floor = Math.max(
                 entry == null ? journalFloorOfUnlistedLog(listing) : entry.log().journalFloor(),
                 note.map(TruncationNote::journalFloor).orElse(0L));
-        var known = new LogCheckpoint(
-                logStart, recoveryPoint, Math.max(recoveryPoint, logStart), 0, floor, cleaned, forgottenUpTo, epochs);
+        // After a truncation, other records may have the offsets that were committed at the time of the checkpoint.
+        long committed = entry == null ? 0 : entry.log().committedOffset();
+        committed = note.isPresent() ? Math.min(committed, recoveryPoint) : committed;
+        long end = Math.max(recoveryPoint, logStart);
+        var known =
+                new LogCheckpoint(logStart, recoveryPoint, end, 0, floor, cleaned, forgottenUpTo, epochs, committed);
         PartitionLog log = new PartitionLog(state, logDir, found.partition(), topicId, defaults, known);
         if (entry != null) {
             log.state().syncs().checkpointedAt(entry.log().recoveryPoint());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log;
 
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.log.compaction.ClaimedPlan;
@@ -177,6 +178,45 @@ class LogCleaningTest {
 
         assertThat(log.logEndOffset()).isEqualTo(end);
         assertThat(log.sizeBytes()).isEqualTo(size);
+    }
+
+    @Test
+    void aTombstoneOutlivesItsHorizonWhileAReplicaNeedsIt() {
+        log.updateConfig(LogConfig.from(Map.of(
+                "cleanup.policy", "compact", "delete.retention.ms", "0", TopicSettings.INTERNAL_SEGMENT_BYTES, "400")));
+        long tombstone = log.nextOffset();
+        Logs.append(log, Batches.plain(CompressionType.NONE, Batches.record(0, "gone", null)));
+        for (int pass = 0; pass < 3; pass++) {
+            write(40);
+            takeIn(log.claimForCleaning(log.logEndOffset(), tombstone, 0).orElseThrow());
+        }
+        assertThat(hasRecordAt(tombstone)).isTrue();
+
+        write(40);
+        takeIn(claim());
+
+        assertThat(hasRecordAt(tombstone)).isFalse();
+    }
+
+    @Test
+    void theCommittedOffsetSurvivesARestartAndFallsWithATruncation() {
+        log.onHighWatermark(30);
+        shard.close();
+        reopen();
+        assertThat(log.committedOffset()).isEqualTo(30);
+
+        log.truncateTo(20);
+        write(20);
+        disk = disk.afterCrash(new Random(1));
+        reopen();
+
+        assertThat(log.committedOffset()).isEqualTo(20);
+    }
+
+    private boolean hasRecordAt(long offset) {
+        var read = (LogRead.Records) log.read(offset, 1, log.logEndOffset(), true);
+        var records = MemoryRecords.readableRecords(Logs.copy(read)).records().iterator();
+        return records.hasNext() && records.next().offset() == offset;
     }
 
     private void write(int batches) {

@@ -286,6 +286,22 @@ class RetentionTest {
         assertThat(segments()).hasSize(2);
     }
 
+    @Test
+    void aRetryOfADeletedBatchIsRecognizedAfterATruncation() {
+        PartitionLog log = log("retention.ms", "-1", TopicSettings.INTERNAL_SEGMENT_BYTES, "250");
+        log.append(Batches.idempotent(7, 0, 0, Batches.record(0, "k", "v")), 0, AppendOrigin.CLIENT, TransactionTerms.NONE, 0);
+        for (int i = 0; i < 40; i++) {
+            write(log, i);
+        }
+        log.advanceLogStart(8);
+        assertThat(log.deleteOldSegments(0, 10)).isPositive();
+
+        log.truncateTo(10);
+
+        assertThat(log.append(Batches.idempotent(7, 0, 0, Batches.record(0, "k", "v")), 0, AppendOrigin.CLIENT, TransactionTerms.NONE, 0))
+                .isInstanceOf(AppendResult.Duplicate.class);
+    }
+
     private PartitionLog log(String... settings) {
         return shard.create(PARTITION, new Uuid(1, 1), config(settings), 0);
     }

@@ -78,7 +78,7 @@ final class Reassignments {
     }
 
     /** Returns the size of each partition's replica on a node. */
-    private static Map<TopicPartition, Long> sizes(Cluster cluster, int node) {
+    static Map<TopicPartition, Long> sizes(Cluster cluster, int node) {
         Map<TopicPartition, Long> sizes = new HashMap<>();
         cluster.node(node, new DescribeLogDirsRequestData().setTopics(null), new DescribeLogDirsResponseData())
                 .results()
@@ -165,7 +165,7 @@ final class Reassignments {
      * Returns the reassignments of the given partitions. The request names them explicitly, because otherwise the
      * controller omits the reassignments that it has started itself.
      */
-    private static Map<TopicPartition, OngoingPartitionReassignment> moving(
+    static Map<TopicPartition, OngoingPartitionReassignment> moving(
             Cluster cluster, Collection<TopicPartition> partitions) {
         List<ListPartitionReassignmentsTopics> topics = new ArrayList<>();
         Offsets.byTopic(partitions)
@@ -185,6 +185,13 @@ final class Reassignments {
                 .forEach(partition ->
                         moving.put(new TopicPartition(topic.name(), partition.partitionIndex()), partition)));
         return moving;
+    }
+
+    /** Starts to move one partition to these nodes. */
+    static void move(Cluster cluster, TopicPartition partition, List<Integer> replicas) {
+        Map<TopicPartition, @Nullable List<Integer>> moves = new HashMap<>();
+        moves.put(partition, replicas);
+        alter(cluster, moves);
     }
 
     private static void alter(Cluster cluster, Map<TopicPartition, @Nullable List<Integer>> moves) {

@@ -43,6 +43,7 @@ final class Topics {
                         call -> call.words().isEmpty() ? list(call) : show(call),
                         ALL,
                         CommandOutput.NAMES),
+                VerifyReplicas.verb(),
                 new Verb("topics list", "", "Lists topics.", Topics::list, ALL),
                 new Verb("topics describe", "TOPIC", "Shows the partitions of a topic.", Topics::show),
                 new Verb(

@@ -138,6 +138,10 @@ public final class LogReplay {
 
     private void onRead(Read.Result result, Consumer<Part> state) {
         ByteBuffer bytes = copyAndRelease(result.records());
+        if (result.error() == Errors.OFFSET_NOT_AVAILABLE) { // the read has waited, and the leader does not know the end
+            forgetEndUnlessLoaded();
+            return;
+        }
         if (result.error() != Errors.NONE || result.diverging() != null) {
             throw failure(result.diverging() != null ? Errors.OFFSET_OUT_OF_RANGE : result.error());
         }

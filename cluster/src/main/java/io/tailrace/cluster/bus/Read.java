@@ -65,6 +65,11 @@ public record Read(
         this(isolation, deadlineMs, gate, budget, parts, follower, fromAnyReplica, acceptsDelay, false);
     }
 
+    /** Returns true if the result goes to a Kafka consumer as it is. */
+    public boolean isKafkaConsumer() {
+        return follower == null && acceptsDelay;
+    }
+
     /** Returns true if the reader is a follower that uses an incremental fetch session. */
     public boolean isInSession() {
         return follower != null && follower.fetch() != null;
@@ -96,6 +101,7 @@ public record Read(
      *     read is answered at once
      * @param highWatermark the high watermark known to a follower, or -1 for a consumer
      * @param syncedOffset the end offset of a follower's durable records
+     * @param preferredReplica the follower to which the leader redirects this consumer if it can serve the offset, or -1
      */
     public record Part(
             PartitionKey partition,
@@ -105,13 +111,27 @@ public record Read(
             int lastFetchedEpoch,
             long logStartOffset,
             long highWatermark,
-            long syncedOffset) {
+            long syncedOffset,
+            int preferredReplica) {
 
         /**
          * The value of {@code maxBytes} for a partition whose replication is throttled. The leader records the
          * follower's progress and returns its offsets, but no records.
          */
         public static final int THROTTLED = -1;
+
+        /** Creates the request for one partition from a follower. */
+        public Part(
+                PartitionKey partition,
+                long fetchOffset,
+                int maxBytes,
+                int leaderEpoch,
+                int lastFetchedEpoch,
+                long logStartOffset,
+                long highWatermark,
+                long syncedOffset) {
+            this(partition, fetchOffset, maxBytes, leaderEpoch, lastFetchedEpoch, logStartOffset, highWatermark, syncedOffset, -1);
+        }
 
         /** Creates the request for one partition from a follower that has synced its whole log. */
         public Part(
@@ -136,6 +156,11 @@ public record Read(
         /** Creates the request for one partition from a consumer. */
         public Part(PartitionKey partition, long fetchOffset, int maxBytes, int leaderEpoch, int lastFetchedEpoch) {
             this(partition, fetchOffset, maxBytes, leaderEpoch, lastFetchedEpoch, -1, -1);
+        }
+
+        /** Returns a copy of this consumer's request that the leader may redirect to a follower. */
+        public Part preferring(int replica) {
+            return new Part(partition, fetchOffset, maxBytes, leaderEpoch, lastFetchedEpoch, -1, -1, fetchOffset, replica);
         }
 
         public boolean isThrottled() {
@@ -164,9 +189,12 @@ public record Read(
     /**
      * @param records the receiver of the reply must release them once, sent or not; {@link LogSlices#EMPTY} if there
      *     are none
-     * @param highWatermark or -1 with an error
+     * @param highWatermark or -1 with an error. A replica that does not know the end of the partition returns a higher
+     *     offset with its records, also as {@code lastStableOffset}, so that no reader stops early. A Kafka consumer
+     *     may get -1 instead
      * @param aborted sorted by first offset; null unless read committed
      * @param diverging the epoch and offset at which the reader's log diverges from the leader's; null if it does not
+     * @param preferredReplica the node from which the consumer should read instead, or -1
      */
     public record Result(
             Errors error,
@@ -175,9 +203,31 @@ public record Read(
             long lastStableOffset,
             long logStartOffset,
             @Nullable List<AbortedTransaction> aborted,
-            @Nullable Divergence diverging) {
+            @Nullable Divergence diverging,
+            int preferredReplica) {
 
         private static final LogRead.Records NO_RECORDS = LogRead.Records.empty(-1);
+
+        public Result(
+                Errors error,
+                LogRead.Records records,
+                long highWatermark,
+                long lastStableOffset,
+                long logStartOffset,
+                @Nullable List<AbortedTransaction> aborted,
+                @Nullable Divergence diverging) {
+            this(error, records, highWatermark, lastStableOffset, logStartOffset, aborted, diverging, -1);
+        }
+
+        /** Returns a copy that sends the consumer to another node. */
+        public Result redirectedTo(int node) {
+            return new Result(error, records, highWatermark, lastStableOffset, logStartOffset, aborted, diverging, node);
+        }
+
+        /** Returns a copy with another high watermark and last stable offset. */
+        public Result withEnds(long end, long stableEnd) {
+            return new Result(error, records, end, stableEnd, logStartOffset, aborted, diverging, preferredReplica);
+        }
 
         public static Result nothing(
                 long highWatermark, long lastStableOffset, long logStartOffset, boolean committed) {

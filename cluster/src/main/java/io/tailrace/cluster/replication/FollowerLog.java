@@ -14,6 +14,11 @@ public interface FollowerLog {
         return logStartOffset();
     }
 
+    /** Returns true if the first segments were removed without an order. */
+    default boolean hasLostStart() {
+        return orderedStartOffset() < logStartOffset();
+    }
+
     /** Returns the exclusive end offset of the written records. */
     long logEndOffset();
 

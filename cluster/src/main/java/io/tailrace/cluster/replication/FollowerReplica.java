@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * sends the epoch of its last record. If the leader's log has that record too, everything before it is the same (two
  * leaders never write in one epoch), and the answer holds what comes next. If not, the answer says where the leader's
  * history leaves the follower's, and the follower drops what is beyond (KIP-101, KIP-279, KIP-595). It never truncates
- * for another reason: not to the high watermark, not at start.
+ * for another reason: not to the high watermark, not at start. {@link Coverage} says when a compacted log must be emptied.
  *
  * <p><b>A position has two offsets</b>: the end of the log, where the next records belong, and the end of the durable
  * records, which the leader counts towards the high watermark. The next fetch waits until both are equal, unless the host
@@ -57,6 +57,7 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
     private int leaderEpoch = -1;
     private long readyAtMs;
     private @Nullable FetchPosition asked;
+    private long askedMs;
 
     /** The durable end offset that this follower reported to the leader in its last fetch. */
     private long reportedSyncedOffset = Long.MAX_VALUE;
@@ -214,7 +215,7 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
                 asked = null;
                 yield List.of();
             }
-            case FollowerEvent.Asked sent -> onAsked(sent.position());
+            case FollowerEvent.Asked sent -> onAsked(sent.position(), nowMs);
             case FollowerEvent.Answered answered ->
                 isAwaited(answered.position()) ? onAnswer(answered.position(), answered.answer(), nowMs) : List.of();
             case FollowerEvent.Unanswered unanswered -> isAwaited(unanswered.position()) ? pause(nowMs) : List.of();
@@ -266,16 +267,23 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         return List.of();
     }
 
-    private List<FollowerEffect> onAsked(FetchPosition position) {
+    private List<FollowerEffect> onAsked(FetchPosition position, long nowMs) {
         if (state == State.READY && position.leaderEpoch() == leaderEpoch) {
             asked = position;
+            askedMs = nowMs;
             reportedSyncedOffset = position.syncedOffset();
             state = State.ASKED;
         }
         return List.of();
     }
 
-    private boolean isAwaited(FetchPosition position) {
+    /** Returns when the last fetch was sent. */
+    public long askedMs() {
+        return askedMs;
+    }
+
+    /** Returns true if a response to this position would be applied. */
+    public boolean isAwaited(FetchPosition position) {
         return state == State.ASKED && asked != null && position.hasSameOffsets(asked);
     }
 

@@ -169,6 +169,12 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         return replicas.brokerEpochs().containsKey(node);
     }
 
+    /** Returns the log start offset that a follower has reported in this epoch, or -1. */
+    long logStartOffsetOf(int followerId) {
+        FollowerProgress follower = followers.get(followerId);
+        return follower == null ? -1 : follower.logStartOffset();
+    }
+
     public boolean hasFollowers() {
         return !followers.isEmpty();
     }

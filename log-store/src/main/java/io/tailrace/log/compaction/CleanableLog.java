@@ -32,8 +32,14 @@ public record CleanableLog(
      * @param firstDirtyOffset the exclusive end of the last pass, or 0 if there was none
      * @param activeBaseOffset the base offset of the active segment
      * @param lastStableOffset at most the high watermark; records above it may be truncated or undecided
+     * @param keepsDeletionsFrom tombstones and markers from here on stay beyond their horizon, because a replica needs them
      */
-    public record Bounds(long logStartOffset, long firstDirtyOffset, long activeBaseOffset, long lastStableOffset) {}
+    public record Bounds(long logStartOffset, long firstDirtyOffset, long activeBaseOffset, long lastStableOffset, long keepsDeletionsFrom) {
+
+        public Bounds(long logStartOffset, long firstDirtyOffset, long activeBaseOffset, long lastStableOffset) {
+            this(logStartOffset, firstDirtyOffset, activeBaseOffset, lastStableOffset, Long.MAX_VALUE);
+        }
+    }
 
     public CleanableLog {
         segments = List.copyOf(segments);

@@ -14,7 +14,7 @@ import org.apache.kafka.common.utils.internals.BufferSupplier;
  * <ul>
  *   <li>A record stays if it is the newest of its key, or lies above the indexed range.
  *   <li>A tombstone stays, too, until its batch's delete horizon has passed. The first pass that retains it sets the
- *       horizon, which never moves (KIP-534).
+ *       horizon, which never moves (KIP-534). It stays longer while a replica that is being copied has yet to get it.
  *   <li>Aborted data is removed. Markers are removed when {@link TransactionTrail} allows it, after their horizon.
  *   <li>The last batch of each producer stays as a header without records, and so does the last batch of each cleaned
  *       segment. The segment thus still ends where the next one begins; otherwise recovery would take it for torn.
@@ -31,6 +31,7 @@ final class RetentionFilter {
     private final RecordCursor cursor;
     private final long nowMs;
     private final long newHorizonMs;
+    private final long keepsDeletionsFrom;
 
     /** The number of records in the batches filtered so far, which is the ordinal of the next batch's first record. */
     private long nextNumber;
@@ -49,6 +50,7 @@ final class RetentionFilter {
         this.lastBatches = plan.log().lastBatches();
         this.cursor = new RecordCursor(buffers);
         this.nowMs = nowMs;
+        this.keepsDeletionsFrom = plan.log().bounds().keepsDeletionsFrom();
         this.newHorizonMs = nowMs + plan.log().config().compaction().deleteRetentionMs();
     }
 
@@ -60,7 +62,7 @@ final class RetentionFilter {
         long firstNumber = nextNumber;
         nextNumber += batch.recordCount();
         boolean canDiscard = trail.canDiscard(batch);
-        boolean horizonPassed = batch.hasDeleteHorizon() && batch.baseTimestamp() <= nowMs;
+        boolean horizonPassed = batch.hasDeleteHorizon() && batch.baseTimestamp() <= nowMs && batch.lastOffset() < keepsDeletionsFrom;
         if (canDiscard && (!batch.isControl() || horizonPassed)) {
             return withoutRecords(batch);
         }

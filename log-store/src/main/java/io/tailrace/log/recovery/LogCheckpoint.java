@@ -17,6 +17,7 @@ import java.util.List;
  * @param cleanedEndOffset the exclusive end offset of the compacted part, or 0
  * @param forgottenUpTo see {@link ProducerStates#forgottenUpTo}
  * @param epochs the latest leader epochs, including all that the partition's own file lacks
+ * @param committedOffset a high watermark that the log has had, or 0
  */
 public record LogCheckpoint(
         long logStartOffset,
@@ -26,7 +27,8 @@ public record LogCheckpoint(
         long journalFloor,
         long cleanedEndOffset,
         long forgottenUpTo,
-        List<EpochStart> epochs) {
+        List<EpochStart> epochs,
+        long committedOffset) {
 
     public LogCheckpoint {
         epochs = List.copyOf(epochs);
@@ -37,7 +39,7 @@ public record LogCheckpoint(
 
     /** Returns the entry of a new log. */
     public static LogCheckpoint empty(long journalFloor) {
-        return new LogCheckpoint(0, 0, 0, 0, journalFloor, 0, ProducerStates.NONE_FORGOTTEN, List.of());
+        return new LogCheckpoint(0, 0, 0, 0, journalFloor, 0, ProducerStates.NONE_FORGOTTEN, List.of(), 0);
     }
 
     /** Returns a copy that ignores journal entries up to {@code sequence}. */
@@ -50,6 +52,20 @@ public record LogCheckpoint(
                 Math.max(journalFloor, sequence),
                 cleanedEndOffset,
                 forgottenUpTo,
-                epochs);
+                epochs,
+                committedOffset);
+    }
+
+    LogCheckpoint withCommittedOffset(long offset) {
+        return new LogCheckpoint(
+                logStartOffset,
+                recoveryPoint,
+                endOffset,
+                sizeBytes,
+                journalFloor,
+                cleanedEndOffset,
+                forgottenUpTo,
+                epochs,
+                offset);
     }
 }

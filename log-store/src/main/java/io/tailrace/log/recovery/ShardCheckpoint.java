@@ -36,6 +36,7 @@ import org.apache.kafka.common.Uuid;
  *             8  the greatest id of a producer that the log may have forgotten; not in version 2
  *             2  number of leader epochs that are not in the log's own file yet, and for each
  *                4  epoch, 8  start offset
+ *   -     -  for each entry, 8: a high watermark. Earlier releases neither write nor read these
  *  last    4  CRC-32C of all before
  * </pre>
  *
@@ -101,7 +102,7 @@ public record ShardCheckpoint(long sequence, List<Entry> entries) {
         List<byte[]> names = entries.stream()
                 .map(entry -> entry.partition.topic().getBytes(StandardCharsets.UTF_8))
                 .toList();
-        int size = HEADER_BYTES + 4 + entries.size() * ENTRY_FIXED_BYTES;
+        int size = HEADER_BYTES + 4 + entries.size() * (ENTRY_FIXED_BYTES + Long.BYTES);
         for (int i = 0; i < names.size(); i++) {
             size += names.get(i).length + entries.get(i).log.epochs().size() * EPOCH_BYTES;
         }
@@ -119,6 +120,7 @@ public record ShardCheckpoint(long sequence, List<Entry> entries) {
             bytes.putShort((short) entry.log.epochs().size());
             entry.log.epochs().forEach(epoch -> bytes.putInt(epoch.epoch()).putLong(epoch.startOffset()));
         }
+        entries.forEach(entry -> bytes.putLong(entry.log.committedOffset()));
         bytes.putInt((int) crc(bytes.array(), bytes.position()));
         return bytes.array();
     }
@@ -154,7 +156,12 @@ public record ShardCheckpoint(long sequence, List<Entry> entries) {
                                 bytes.getLong(),
                                 bytes.getLong(),
                                 version == WITHOUT_PRODUCERS ? ProducerStates.ANY_FORGOTTEN : bytes.getLong(),
-                                epochs(bytes))));
+                                epochs(bytes),
+                                0)));
+            }
+            if (bytes.remaining() - 4L >= (long) count * Long.BYTES) {
+                entries.replaceAll(
+                        it -> new Entry(it.partition, it.topicId, it.log.withCommittedOffset(bytes.getLong())));
             }
         } catch (BufferUnderflowException | IllegalArgumentException e) {
             return Optional.empty();

@@ -20,7 +20,7 @@ class ShardCheckpointTest {
     private final Entry entry = new Entry(
             new TopicPartition("t", 3),
             new Uuid(1, 2),
-            new LogCheckpoint(10, 20, 30, 40, 50, 60, 70, List.of(new EpochStart(5, 20))));
+            new LogCheckpoint(10, 20, 30, 40, 50, 60, 70, List.of(new EpochStart(5, 20)), 25));
     private final ShardCheckpoint checkpoint = new ShardCheckpoint(99, List.of(entry));
 
     @Test

@@ -282,7 +282,7 @@ public final class PlantedMistakes {
         return planted != Mistake.GAP_TAKEN_FOR_DELETION && hasOne;
     }
 
-    @Alters("HostedPartition.lacksRecords")
+    @Alters("Coverage.lacksRecords")
     public static boolean lacksRecords(boolean lacksSome) {
         return planted != Mistake.GAP_TAKEN_FOR_DELETION && lacksSome;
     }

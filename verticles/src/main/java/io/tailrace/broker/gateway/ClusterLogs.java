@@ -140,8 +140,10 @@ public final class ClusterLogs implements LogShards {
     private Future<Read.Reply> withLeadersEnd(PartitionKey partition, Read.Result found) {
         return offsets(List.of(new ListOffsets.Part(partition, ANY_EPOCH, ListOffsetsRequest.LATEST_TIMESTAMP)))
                 .map(ends -> {
-                    long end =
-                            Math.max(found.lastStableOffset(), ends.getFirst().offset());
+                    ListOffsets.Result known = ends.getFirst();
+                    long end = known.error() == Errors.NONE
+                            ? Math.max(found.lastStableOffset(), known.offset())
+                            : found.lastStableOffset() + 1; // there may be more
                     return new Read.Reply(List.of(new Read.Result(
                             found.error(),
                             found.records(),

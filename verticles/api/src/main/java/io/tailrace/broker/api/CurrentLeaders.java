@@ -38,6 +38,11 @@ public final class CurrentLeaders {
         return found;
     }
 
+    /** Returns true if the node has an address on the client's listener. */
+    public boolean isReachable(int nodeId) {
+        return endpoint(nodeId).isPresent();
+    }
+
     public void forEachEndpoint(Consumer<Endpoint> action) {
         named.forEach(nodeId -> endpoint(nodeId).ifPresent(action));
     }

@@ -372,8 +372,8 @@ final class SharePartitionHost {
                     retryLater(this::lookAgain);
                 }
             }
-            case UNKNOWN_LEADER_EPOCH -> {
-                // The log shard has not applied this leader epoch yet.
+            case UNKNOWN_LEADER_EPOCH, OFFSET_NOT_AVAILABLE -> {
+                // The log shard has not applied this leader epoch yet, or does not know the end of the log.
                 seenTo = from;
                 retryLater(this::lookAgain);
             }

@@ -171,7 +171,7 @@ final class SourceFetcher {
         } else if (data.divergingEpoch().endOffset() >= 0) {
             partition.onDivergence(new EpochEnd(
                     data.divergingEpoch().epoch(), data.divergingEpoch().endOffset()));
-        } else {
+        } else if (data.highWatermark() >= 0) { // otherwise the source does not know its end
             partition.sourceEnd = data.highWatermark();
         }
         return partition.isLocated;

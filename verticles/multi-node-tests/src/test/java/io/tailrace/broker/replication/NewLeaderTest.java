@@ -85,6 +85,22 @@ class NewLeaderTest {
                 .containsExactly(ListOffsets.Result.refused(Errors.OFFSET_NOT_AVAILABLE));
     }
 
+    @Test
+    void aConsumerIsToldTheEndOnlyByALeaderThatKnowsIt() {
+        PartitionKey key = electedWithAnUncommittedRecord();
+        await().untilAsserted(() -> assertThat(node.fetched(key, 0)).isEqualTo(Errors.OFFSET_NOT_AVAILABLE));
+
+        fetchAtTheEnd(key);
+        await().untilAsserted(() -> assertThat(node.fetched(key, 1)).isEqualTo(Errors.NONE));
+
+        node.hasLease(false);
+        assertThat(node.fetched(key, 1)).isEqualTo(Errors.OFFSET_NOT_AVAILABLE);
+        Read.Result committed = node.read(key, 0, false);
+        committed.records().release();
+        assertThat(committed.records().endOffset()).isOne();
+        assertThat(committed.highWatermark()).as("there may be more").isGreaterThan(1);
+    }
+
     private PartitionKey electedWithAnUncommittedRecord() {
         String topic = "t" + controller.image().version();
         PartitionKey key = PartitionKey.of(controller.createTopic(topic, List.of(1, 2, 3), 2), 0);

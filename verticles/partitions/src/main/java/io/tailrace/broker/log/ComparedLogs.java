@@ -78,7 +78,7 @@ final class ComparedLogs {
             log.ensureLoadedOnce();
             long end = log.durableEndOffset();
             boolean hasRecords = leader.lastOffset() < leader.endOffset();
-            boolean continues = partition.lacksRecords() && hasRecords
+            boolean continues = partition.coverage().lacksRecords() && hasRecords
                     ? hasRecord(partition, leader.lastOffset(), leader.lastEpoch())
                     : leader.endOffset() <= log.logStartOffset()
                             || (leader.lastEpoch() >= 0 && log.epochAt(leader.lastOffset()) == leader.lastEpoch());
@@ -91,6 +91,6 @@ final class ComparedLogs {
 
     /** Returns true if the intact part of the log has a record at this offset, written in this leader epoch. */
     static boolean hasRecord(HostedPartition partition, long offset, int epoch) {
-        return offset >= partition.intactFrom() && epoch >= 0 && partition.log().epochAt(offset) == epoch;
+        return offset >= partition.coverage().intactFrom() && epoch >= 0 && partition.log().epochAt(offset) == epoch;
     }
 }

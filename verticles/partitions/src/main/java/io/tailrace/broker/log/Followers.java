@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
+import io.tailrace.protocol.record.RecordBatchView;
+import io.tailrace.cluster.replication.FetchAnswer;
+import io.tailrace.cluster.replication.Coverage;
 import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.cluster.bus.FollowerTurn;
@@ -73,12 +76,7 @@ final class Followers {
             HostedPartition partition = partitions.hosted(answer.partition());
             if (partition != null) {
                 records = answer.records();
-                step(
-                        partition,
-                        answer.answer() == null
-                                ? new FollowerEvent.Unanswered(answer.position())
-                                : new FollowerEvent.Answered(answer.position(), answer.answer()),
-                        nowMs);
+                step(partition, event(partition, answer.position(), answer.answer(), nowMs), nowMs);
                 records = NO_RECORDS;
             }
         }
@@ -88,6 +86,47 @@ final class Followers {
             partitions.all().forEach(it -> sendAgain(it, turn.leaderId(), isFailure, nowMs));
         }
         waiting.add(new Waiting(call, turn.leaderId(), turn.pipelined()));
+    }
+
+    /** Returns the event for a response. If the log may have missed a deletion, it has nothing in common with the leader's. */
+    private FollowerEvent event(
+            HostedPartition partition, FetchPosition position, @Nullable FetchAnswer answer, long nowMs) {
+        if (answer == null) {
+            return new FollowerEvent.Unanswered(position);
+        }
+        FollowerReplica follower = partition.follower();
+        boolean isJudged = partition.isCompacted()
+                && answer.error() == Errors.NONE
+                && answer.diverging() == null
+                && follower.isAwaited(position);
+        Coverage.Copy copy = isJudged
+                ? partition
+                        .coverage()
+                        .onResponse(position, answer.highWatermark(), firstGap(position), follower.askedMs(), nowMs)
+                : Coverage.Copy.APPEND;
+        return switch (copy) {
+            case APPEND -> new FollowerEvent.Answered(position, answer);
+            case WAIT -> new FollowerEvent.Unanswered(position);
+            case RESTART -> {
+                LOG.info(
+                        "{}: the leader has compacted records that this replica has not seen; copying the log again",
+                        partition.log().topicPartition());
+                yield new FollowerEvent.Answered(
+                        position, new FetchAnswer(Errors.OFFSET_OUT_OF_RANGE, -1, answer.logStartOffset(), null, -1));
+            }
+        };
+    }
+
+    /** Returns the first offset that the records of the response skip, or {@link Coverage#NONE}. */
+    private long firstGap(FetchPosition position) {
+        long next = position.fetchOffset();
+        for (RecordBatchView batch = new RecordBatchView().over(records.duplicate()); batch.next(); ) {
+            if (batch.baseOffset() > next || batch.recordCount() <= batch.lastOffsetDelta()) {
+                return next;
+            }
+            next = batch.nextOffset();
+        }
+        return Coverage.NONE;
     }
 
     private void sendAgain(HostedPartition partition, int leaderId, boolean isFailure, long nowMs) {
@@ -277,7 +316,7 @@ final class Followers {
      */
     private static boolean mayCopy(HostedPartition partition, long nowMs) {
         return partition.log().hasRoomForCopies(nowMs)
-                && !(partition.mustStayOutOfSync() && partition.follower().isServed());
+                && (partition.coverage().mayJoinIsr() || !partition.follower().isServed());
     }
 
     private static boolean isBusy(HostedPartition partition) {
@@ -303,8 +342,11 @@ final class Followers {
             }
             FetchPosition position = position(partition, nowMs);
             if (position != null) {
-                positions.add(new FollowerTurn.Position(
-                        partition.key(), position, partition.leader().highWatermark(), partition.isRecopying()));
+                // A leader does not respond to a follower that knows everything, but this one must learn the leader's start.
+                long known = partition.follower().leaderLogStart() < 0
+                        ? Math.min(partition.leader().highWatermark(), position.logStartOffset())
+                        : partition.leader().highWatermark();
+                positions.add(new FollowerTurn.Position(partition.key(), position, known, partition.isRecopying()));
                 step(partition, new FollowerEvent.Asked(position), nowMs);
             } else if (partition.log().isOnline()) {
                 retryAtMs = Math.min(retryAtMs, partition.follower().readyAtMs());
@@ -319,7 +361,7 @@ final class Followers {
                     ? partition.follower().position(nowMs).orElse(null)
                     : null;
             // A leader admits a follower to the ISR by its synced offset.
-            return it != null && partition.mustStayOutOfSync()
+            return it != null && !partition.coverage().mayJoinIsr()
                     ? new FetchPosition(
                             it.leaderEpoch(), it.fetchOffset(), it.lastFetchedEpoch(), it.logStartOffset(), 0)
                     : it;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
+import io.tailrace.cluster.replication.Coverage;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
@@ -15,14 +16,12 @@ import io.tailrace.cluster.replication.LeaderReplica;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.disk.StorageException;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /** One partition of a shard: its log, its leader and follower state machines, and its waiting reads. */
-final class HostedPartition {
+final class HostedPartition implements Coverage.Placement {
 
     private static final Read.Result NOT_ASKED = Read.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER);
 
@@ -31,6 +30,7 @@ final class HostedPartition {
     private final LeaderReplica<LeaderHost.Ticket> leader;
     private final FollowerReplica follower;
     private final HighWatermark highWatermark;
+    private final Coverage coverage;
     private final WaitList readers = new WaitList();
     private final ProducedBatches produced = new ProducedBatches();
 
@@ -41,9 +41,6 @@ final class HostedPartition {
     private TopicImage topic;
 
     private @Nullable RemoteLog remote;
-
-    /** The followers that cannot continue this log, which has lost its start. Null if there has been none. */
-    private @Nullable Set<Integer> restarting;
 
     /** The start of the leader's local log in its last response. Set only for a follower of a tiered partition. */
     private long leaderStartOffset;
@@ -75,12 +72,6 @@ final class HostedPartition {
     private boolean copying;
 
     private boolean corrupt;
-
-    /** The end of the last hole that was found in the log, or 0. */
-    private long holeEnd;
-
-    /** True if this replica was already known to lack records when it began to lead. */
-    private boolean leadsDespiteLoss;
 
     /** Null until the log is corrupt. */
     private @Nullable CorruptLogHold hold;
@@ -132,8 +123,15 @@ final class HostedPartition {
         // Only committed records are deleted, but removed segments may have held others.
         // The first call recovers the log.
         this.highWatermark = new HighWatermark(Math.min(log.logStartOffset(), log.orderedStartOffset()));
+        this.highWatermark.advanceTo(log.committedOffset());
         this.leader = new LeaderReplica<>(nodeId, highWatermark, replicaLagMaxMs);
-        this.follower = new FollowerReplica(new ReplicaLog(log), highWatermark);
+        ReplicaLog replicaLog = new ReplicaLog(log);
+        this.follower = new FollowerReplica(replicaLog, highWatermark);
+        this.coverage = new Coverage(nodeId, replicaLog, this, leader, follower);
+    }
+
+    Coverage coverage() {
+        return coverage;
     }
 
     ProducedBatches produced() {
@@ -164,54 +162,19 @@ final class HostedPartition {
     /** Returns true if a read or the loading of the log has found corruption. */
     boolean isCorrupt() {
         // A tiered log is replaced only for a better one, and a leader's start shows whether there is one.
-        return corrupt || log.isCorrupt() || (lacksRecords() && (remote == null || follower.leaderLogStart() >= 0));
+        return corrupt || log.isCorrupt() || (coverage.lacksRecords() && (remote == null || follower.leaderLogStart() >= 0));
     }
 
     /** Marks the log as corrupt, because segments are missing that end at this offset. */
     void foundHole(long endOffset) {
-        holeEnd = Math.max(holeEnd, endOffset);
+        coverage.foundHole(endOffset);
         corrupt = true;
-    }
-
-    /**
-     * Returns true if segments were removed from this log, and only another replica can have their records. Such a
-     * replica does not join the ISR ({@link #mustStayOutOfSync}), and leads only if a {@link
-     * io.tailrace.cluster.replication.CrashElection} finds no better one ({@link #mustYield}).
-     */
-    boolean lacksRecords() {
-        if (holeEnd == 0 && !log.hasLostStart()) {
-            return false;
-        }
-        RemoteLog known = remote;
-        return image().replicas().size() > 1
-                && (holeEnd > 0
-                        || known == null
-                        || (!mirrored
-                                && log.logStartOffset() > known.endOffset()
-                                && follower.leaderLogStart() <= known.endOffset()));
-    }
-
-    /** Returns the end of the last known hole, or the log start offset if that is higher. */
-    long intactFrom() {
-        return Math.max(holeEnd, log.logStartOffset());
-    }
-
-    /** Returns true if this follower must be copied again before it joins the ISR. */
-    boolean mustStayOutOfSync() {
-        return lacksRecords() && !image().isr().contains(nodeId);
-    }
-
-    /** Returns true if this leader lacks records, and has an in-sync follower or has not looked for a successor yet. */
-    boolean mustYield() {
-        return lacksRecords()
-                && (!leadsDespiteLoss
-                        || image().replicas().stream().anyMatch(node -> node != nodeId && leader.isInSync(node)));
     }
 
     /** Call this just before this replica begins to lead. */
     void markLeading() {
         wasInSync = true;
-        leadsDespiteLoss = lacksRecords();
+        coverage.beginLeading();
     }
 
     /** Returns true if this follower's directory was removed, and the controller still counts on its records. */
@@ -220,59 +183,6 @@ final class HostedPartition {
                 && !wasInSync
                 && follower.isFollowing()
                 && image().elr().contains(nodeId);
-    }
-
-    /**
-     * Returns true if the log's first segments were removed, and other replicas should have them. Tiered partitions
-     * compare their start with the remote log instead.
-     */
-    private boolean hasLostStart() {
-        return log.hasLostStart() && remote == null && image().replicas().size() > 1;
-    }
-
-    /** Returns true if another replica is eligible to take over, or will be once it has caught up. */
-    private boolean expectsSuccessor() {
-        return hasEligiblePeer() || leader.hasActiveFollower();
-    }
-
-    /**
-     * Returns true if this log lacks the offset, and a replica that will take over should have it. A follower waits only
-     * for an eligible one, because it may be the successor itself.
-     */
-    boolean leavesToOthers(long offset, boolean isFollower) {
-        return hasLostStart()
-                && (isFollower ? hasEligiblePeer() : expectsSuccessor())
-                && offset >= log.orderedStartOffset()
-                && offset < log.logStartOffset();
-    }
-
-    /**
-     * Records that a follower would have to empty its log and start where this one does. Returns true if it must wait
-     * instead, because another replica may have the records that this log has lost. That replica will take over.
-     */
-    boolean delaysRestartOf(int followerId) {
-        if (mustYield()) {
-            return true;
-        }
-        boolean isUploaded = remote != null && log.logStartOffset() <= remote.endOffset();
-        if (!log.hasLostStart() || isUploaded) {
-            return false;
-        }
-        if (restarting == null) {
-            restarting = new HashSet<>();
-        }
-        restarting.add(followerId);
-        for (int replica : image().replicas()) {
-            if (replica != nodeId && !restarting.contains(replica)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /** Returns true if the leader could be replaced by a replica that has all committed records. */
-    boolean hasEligiblePeer() {
-        return image().isr().size() > 1 || !image().elr().isEmpty();
     }
 
     /** Returns what delays the replacement of this log. Call it only if the log is corrupt. */
@@ -358,13 +268,14 @@ final class HostedPartition {
     }
 
     /** Returns true if the partition mirrors another cluster; see {@link MirroredLogs}. */
-    boolean isMirrored() {
+    @Override
+    public boolean isMirrored() {
         return mirrored;
     }
 
     /** Returns the part of the partition that is in the remote store, or null. */
-    @Nullable
-    RemoteLog remote() {
+    @Override
+    public @Nullable RemoteLog remote() {
         return remote;
     }
 
@@ -382,27 +293,17 @@ final class HostedPartition {
 
     /** Returns the log start offset that clients see. For a tiered partition, that is the start of the remote log. */
     long startOffset() {
-        RemoteLog known = remote;
-        if (known != null) {
-            return known.startOffset();
-        }
-        return hasLostStart() && expectsSuccessor() ? log.orderedStartOffset() : log.logStartOffset();
+        return coverage.startOffset(false);
     }
 
-    /**
-     * Returns the log start offset for this reader. For followers it is the local start, because they copy only the
-     * local log. They delete their records below it, so it never passes records that this replica has merely lost.
-     */
+    /** Returns the log start offset in a successful response to this reader. */
     long startOffset(Read request) {
-        return request.follower() != null && hasLostStart() ? log.orderedStartOffset() : resetOffset(request);
+        return request.follower() == null ? startOffset() : coverage.deletedBelow();
     }
 
-    /** Returns the offset at which a reader continues whose position is out of range. */
-    long resetOffset(Read request) {
-        if (request.follower() == null) {
-            return startOffset();
-        }
-        return hasLostStart() && hasEligiblePeer() ? log.orderedStartOffset() : log.logStartOffset();
+    /** Returns true if the topic is compacted. */
+    boolean isCompacted() {
+        return log.config().compaction().compacts();
     }
 
     /**
@@ -413,7 +314,8 @@ final class HostedPartition {
         highWatermark.advanceTo(offset);
     }
 
-    PartitionImage image() {
+    @Override
+    public PartitionImage image() {
         return topic.partitions().get(key.partition());
     }
 

@@ -379,7 +379,7 @@ final class HostedPartitions {
             leaders.step(hosted, new LeaderEvent.Ticked<>(hosted.log().logEndOffset()), nowMs);
         }
         for (HostedPartition hosted :
-                followed.stream().filter(HostedPartition::mustYield).toList()) {
+                followed.stream().filter(it -> it.coverage().mustYield()).toList()) {
             changeRole(hosted, () -> yieldIfIncomplete(hosted, nowMs), nowMs);
         }
     }
@@ -390,7 +390,7 @@ final class HostedPartitions {
      */
     private void yieldIfIncomplete(HostedPartition hosted, long nowMs) {
         ReplicaSet replicas =
-                hosted.mustYield() ? hosted.leader().settledReplicas().orElse(null) : null;
+                hosted.coverage().mustYield() ? hosted.leader().settledReplicas().orElse(null) : null;
         if (replicas != null && replicas.partitionEpoch() == hosted.image().partitionEpoch()) {
             resign(hosted, Errors.NOT_LEADER_OR_FOLLOWER, nowMs);
             leadOrCompare(hosted, replicas, nowMs);
@@ -470,7 +470,7 @@ final class HostedPartitions {
             }
             case RoleEffect.Lead it -> {
                 unfollow(hosted, nowMs);
-                if (hosted.lacksRecords() && hosted.leader().isLeading()) {
+                if (hosted.coverage().lacksRecords() && hosted.leader().isLeading()) {
                     resign(hosted, Errors.NOT_LEADER_OR_FOLLOWER, nowMs);
                 }
                 leadOrCompare(hosted, it.replicas(), nowMs);
@@ -539,11 +539,11 @@ final class HostedPartitions {
     private void lead(HostedPartition hosted, ReplicaSet replicas, long nowMs) {
         hosted.markLeading();
         PartitionLog log = hosted.log();
-        if (hosted.lacksRecords() || (log.hasLostStart() && hosted.remote() == null)) {
+        if (hosted.coverage().lacksRecords() || (log.hasLostStart() && hosted.remote() == null)) {
             LOG.warn(
                     "{}: leading without some records below offset {}. They are lost unless a follower has them",
                     log.topicPartition(),
-                    hosted.intactFrom());
+                    hosted.coverage().intactFrom());
         }
         TieredLogs.continueRemoteLog(hosted);
         if (!hosted.isMirrored()) {

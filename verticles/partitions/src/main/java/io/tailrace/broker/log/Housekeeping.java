@@ -211,8 +211,12 @@ final class Housekeeping {
             tiered.retain(partition, nowMs);
             return;
         }
-        int deleted =
-                partition.log().deleteOldSegments(nowMs, partition.leader().highWatermark());
+        long end = partition.coverage().appliesRetention()
+                ? Long.MAX_VALUE
+                : partition.log().logStartOffset();
+        int deleted = partition
+                .log()
+                .deleteOldSegments(nowMs, Math.min(end, partition.leader().highWatermark()));
         if (deleted > 0) {
             partitions.onLogChanged(partition, nowMs);
             LOG.info(

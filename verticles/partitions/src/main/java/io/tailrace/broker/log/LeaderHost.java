@@ -204,7 +204,7 @@ final class LeaderHost {
         AppendResult result;
         try {
             partition.log().ensureLoadedOnce();
-            if (partition.mustYield()) {
+            if (partition.coverage().mustYield()) {
                 // The producers' state may lack the removed batches, so a retry would not be recognized.
                 refuse(ticket, Append.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER), nowMs);
                 return;

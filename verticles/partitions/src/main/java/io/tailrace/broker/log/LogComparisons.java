@@ -145,7 +145,7 @@ final class LogComparisons {
         if (partition.log().isCorrupt()) {
             return OwnLog.CORRUPT;
         }
-        if (partition.lacksRecords()) {
+        if (partition.coverage().lacksRecords()) {
             return OwnLog.INCOMPLETE;
         }
         if (partition.hasNewLog()) {
@@ -269,15 +269,15 @@ final class LogComparisons {
 
     private Comparison comparison(HostedPartition partition, CompareLogs.Result other) {
         boolean canCatchUp = false;
-        if (elections.containsKey(partition) && partition.lacksRecords() && other.lastEpoch() >= 0) {
+        if (elections.containsKey(partition) && partition.coverage().lacksRecords() && other.lastEpoch() >= 0) {
             try {
                 canCatchUp = other.endOffset() <= partition.log().logEndOffset()
                         && ComparedLogs.hasRecord(partition, other.endOffset() - 1, other.lastEpoch());
             } catch (StorageException offline) {
                 return new Comparison(Errors.KAFKA_STORAGE_ERROR, false, -1, -1);
             }
-            if (partition.intactFrom() == partition.log().logEndOffset()
-                    && other.endOffset() >= partition.intactFrom()) {
+            if (partition.coverage().intactFrom() == partition.log().logEndOffset()
+                    && other.endOffset() >= partition.coverage().intactFrom()) {
                 return new Comparison(
                         other.error(), true, other.lastEpoch(), other.endOffset()); // no record is left here
             }
@@ -316,7 +316,7 @@ final class LogComparisons {
                                 ? "If this node has acknowledged later records just before it stopped, they are lost"
                                 : "It has all committed records");
             case Effect.HandOver it
-            when election.partition.lacksRecords() ->
+            when election.partition.coverage().lacksRecords() ->
                 LOG.warn(
                         "{}: segments were removed from the log here. Node {}, whose log ends at {}, takes over as the leader",
                         log.topicPartition(),

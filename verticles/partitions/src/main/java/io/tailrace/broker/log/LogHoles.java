@@ -114,7 +114,7 @@ final class LogHoles {
         if (remote == null) {
             return isReplicatedLocally(partition)
                     && reportHole(partition, offset)
-                    && (!isFollower || partition.hasEligiblePeer() || partition.mustYield());
+                    && !(isFollower && partition.coverage().maySkipHole());
         }
         return (!isFollower || offset < remote.endOffset() || hasInSyncPeer(partition))
                 && MissingSegments.holeEnd(partition.log(), offset) >= 0;

@@ -42,6 +42,11 @@ final class Lookups {
         this.directories = directories;
     }
 
+    /** Returns true if the lease has expired, and is about to be renewed or lost. */
+    boolean awaitsLease() {
+        return !lease.isHeld() && !lease.isLost();
+    }
+
     ListOffsets.Reply listOffsets(ListOffsets request, long nowMs) {
         List<ListOffsets.Result> results = new ArrayList<>(request.parts().size());
         for (ListOffsets.Part part : request.parts()) {
@@ -78,6 +83,9 @@ final class Lookups {
         long timestamp = part.timestamp();
         if (absence != Errors.NONE) {
             return ListOffsets.Result.refused(absence);
+        }
+        if (!isEarliest(timestamp) && !lease.isHeld()) {
+            return ListOffsets.Result.refused(Errors.OFFSET_NOT_AVAILABLE); // a successor may have records
         }
         return isEarliest(timestamp) || timestamp == ListOffsetsRequest.LATEST_TIMESTAMP
                 ? new ListOffsets.Result(Errors.NONE, -1, 0, partitions.leaderEpoch(part.partition()))
@@ -116,8 +124,7 @@ final class Lookups {
                     case READ_COMMITTED -> log.lastStableOffset(highWatermark);
                 };
         int epoch = partition.leader().leaderEpoch();
-        boolean knowsEnd =
-                partition.leader().knowsHighWatermark() && (!partition.leader().hasFollowers() || lease.isHeld());
+        boolean knowsEnd = partition.coverage().knowsEnd(lease.isHeld());
         if (isolation != Isolation.LOG_END && !isEarliest(timestamp) && !knowsEnd) {
             // A new leader's high watermark may still be too low (KIP-207), and so may that of a replaced leader.
             return ListOffsets.Result.refused(Errors.OFFSET_NOT_AVAILABLE);

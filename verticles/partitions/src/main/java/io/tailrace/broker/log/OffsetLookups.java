@@ -14,7 +14,7 @@ import org.apache.kafka.common.protocol.Errors;
  * OFFSET_NOT_AVAILABLE. Some clients, such as Sarama, pass that error on to the application.
  *
  * <p>Requests wait only for a short time after this shard has become the leader of a partition. So a partition whose
- * followers are down does not delay every request.
+ * followers are down does not delay every request. They also wait while the node's lease is being renewed.
  */
 final class OffsetLookups {
 
@@ -85,8 +85,8 @@ final class OffsetLookups {
         }
     }
 
-    private static boolean mayWait(List<ListOffsets.Result> results, long endMs, long nowMs) {
-        return nowMs < endMs && results.stream().anyMatch(OffsetLookups::isEarly);
+    private boolean mayWait(List<ListOffsets.Result> results, long endMs, long nowMs) {
+        return (nowMs < endMs || lookups.awaitsLease()) && results.stream().anyMatch(OffsetLookups::isEarly);
     }
 
     private static boolean isEarly(ListOffsets.Result result) {

@@ -17,6 +17,8 @@ final class ParkedRead extends DeadlineWheel.Deadline {
     /** The fetch session of the reading follower. Null for other readers. */
     private final @Nullable FollowerSession<ParkedReads.ParkedPosition> session;
 
+    private final HostedPartitions shard;
+
     /** For each partition of this read, the list of reads that wait at that partition. */
     private final WaitList[] lists;
 
@@ -35,10 +37,11 @@ final class ParkedRead extends DeadlineWheel.Deadline {
             Call<?> call,
             Read request,
             @Nullable HostedPartition[] partitions,
-            HostedPartitions unwritten,
+            HostedPartitions shard,
             @Nullable FollowerSession<ParkedReads.ParkedPosition> session) {
         this.session = session;
         this.host = host;
+        this.shard = shard;
         this.call = call;
         this.request = request;
         this.partitions = partitions;
@@ -47,9 +50,13 @@ final class ParkedRead extends DeadlineWheel.Deadline {
         for (int part = 0; part < lists.length; part++) {
             HostedPartition partition = partitions[part];
             lists[part] = partition == null
-                    ? unwritten.awaitingLog(request.parts().get(part).partition())
+                    ? shard.awaitingLog(request.parts().get(part).partition())
                     : partition.readers();
         }
+    }
+
+    HostedPartitions shard() {
+        return shard;
     }
 
     Call<?> call() {
@@ -88,6 +95,6 @@ final class ParkedRead extends DeadlineWheel.Deadline {
 
     @Override
     void expire(long nowMs) {
-        host.complete(this);
+        host.expire(this, nowMs);
     }
 }

@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 /** Holds the long polls of a shard: fetches that wait for enough bytes or for their deadline. */
 final class ParkedReads {
 
+    private static final long LEASE_RETRY_MS = 20;
+
     private final Replies replies;
     private final DeadlineWheel deadlines;
     private final ReadPipeline pipeline;
@@ -105,13 +107,22 @@ final class ParkedReads {
         pipeline.answer(call, request, hosted, verdicts);
     }
 
-    void park(ParkedRead parked) {
+    void park(ParkedRead parked, long deadlineMs) {
         parked.park();
         if (parked.session() != null) {
             bySession.put(parked.session(), parked);
         }
         byGate.put(parked.request().gate(), parked);
-        deadlines.add(parked, parked.request().deadlineMs());
+        deadlines.add(parked, deadlineMs);
+    }
+
+    /** Answers a read whose deadline has passed, unless it must wait for the lease. */
+    void expire(ParkedRead parked, long nowMs) {
+        if (pipeline.awaitsLease(parked.request())) {
+            deadlines.add(parked, nowMs + LEASE_RETRY_MS);
+        } else {
+            complete(parked);
+        }
     }
 
     /** Answers a parked read with the available records. */
@@ -121,7 +132,7 @@ final class ParkedReads {
         deadlines.cancel(parked);
         FollowerSession<ParkedPosition> session = parked.session();
         if (session == null) {
-            pipeline.answer(parked.call(), parked.request(), parked.partitions());
+            pipeline.answer(parked.call(), parked.request(), parked.partitions(), parked.shard());
             return;
         }
         bySession.remove(session);
@@ -133,7 +144,7 @@ final class ParkedReads {
             parts.add(position.part());
         }
         @Nullable HostedPartition[] all = partitions.toArray(new HostedPartition[0]);
-        pipeline.answer(parked.call(), parked.request().of(parts), all);
+        pipeline.answer(parked.call(), parked.request().of(parts), all, parked.shard());
     }
 
     void onRelease(Call<?> call, ReleaseRead release) {

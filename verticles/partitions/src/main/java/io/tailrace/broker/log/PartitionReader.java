@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
+import io.tailrace.cluster.replication.Coverage;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.Read;
@@ -57,11 +58,29 @@ final class PartitionReader {
             boolean waits = verdict instanceof ReadVerdict.Refused refused
                     && refused.error() == Errors.OFFSET_OUT_OF_RANGE
                     && request.follower() != null
-                    && partition.delaysRestartOf(request.follower().nodeId());
-            return waits ? OFFLINE : verdict;
+                    && partition.coverage().delaysRestartOf(request.follower().nodeId());
+            return waits ? OFFLINE : redirect(partition, part, request, verdict);
         } catch (StorageException offline) {
             return OFFLINE;
         }
+    }
+
+    /**
+     * Sends a consumer to its preferred replica if that can serve it. A follower sends it back instead of rejecting its
+     * position, because only the leader can tell that an offset is gone.
+     */
+    private ReadVerdict redirect(HostedPartition partition, Read.Part part, Read request, ReadVerdict verdict) {
+        if (verdict instanceof ReadVerdict.Served) {
+            int replica = part.preferredReplica();
+            return replica >= 0 && partition.coverage().mayRedirect(replica, part.fetchOffset(), lease.isHeld())
+                    ? new ReadVerdict.Redirected(replica)
+                    : verdict;
+        }
+        boolean rejectsPosition =
+                !(verdict instanceof ReadVerdict.Refused refused) || refused.error() == Errors.OFFSET_OUT_OF_RANGE;
+        return rejectsPosition && request.isKafkaConsumer() && partition.follower().isFollowing()
+                ? new ReadVerdict.Redirected(partition.follower().leaderId())
+                : verdict;
     }
 
     private ReadVerdict validateOnline(HostedPartition partition, Read.Part part, Read request) {
@@ -75,7 +94,7 @@ final class PartitionReader {
             return new ReadVerdict.Refused(error);
         }
         PartitionLog log = partition.log();
-        if (!log.isOnline() || partition.leavesToOthers(part.fetchOffset(), request.follower() != null)) {
+        if (!log.isOnline() || partition.coverage().isLeftToOthers(part.fetchOffset(), request.follower() != null)) {
             return OFFLINE;
         }
         RemoteLog remote = request.follower() == null ? partition.remote() : null;
@@ -166,16 +185,23 @@ final class PartitionReader {
         }
     }
 
-    /** Checks the partitions of a read again after it has waited. */
-    ReadVerdict[] validate(Read request, @Nullable HostedPartition[] hosted) {
+    /** Checks the partitions of a read again after it has waited. Adds those to {@code hosted} that have got a log meanwhile. */
+    ReadVerdict[] validate(Read request, @Nullable HostedPartition[] hosted, HostedPartitions partitions) {
         ReadVerdict[] verdicts = new ReadVerdict[hosted.length];
         for (int i = 0; i < hosted.length; i++) {
-            HostedPartition partition = hosted[i];
+            Read.Part part = request.parts().get(i);
+            HostedPartition partition = hosted[i] != null ? hosted[i] : partitions.hosted(part.partition());
+            hosted[i] = partition;
             verdicts[i] = partition == null
-                    ? ReadVerdict.Served.WITHOUT_A_LOG
-                    : validate(partition, request.parts().get(i), request);
+                    ? validateAbsent(part, partitions.absence(part.partition(), part.leaderEpoch()))
+                    : validate(partition, part, request);
         }
         return verdicts;
+    }
+
+    /** Returns true if a read without records should go on waiting, because the lease is about to be renewed or lost. */
+    boolean awaitsLease(Read request) {
+        return request.isolation() != Isolation.LOG_END && !lease.isHeld() && !lease.isLost();
     }
 
     /** Unloads idle logs if too many are in memory. */
@@ -212,10 +238,61 @@ final class PartitionReader {
         return new Read.Reply(Arrays.asList(results), request.isInSession() ? request.parts() : List.of());
     }
 
-    private static Read.Result withoutLog(Read request, ReadVerdict verdict) {
-        return verdict instanceof ReadVerdict.Refused refused
-                ? Read.Result.refused(refused.error())
-                : Read.Result.nothing(0, 0, 0, request.isolation() == Isolation.READ_COMMITTED);
+    private Read.Result withoutLog(Read request, ReadVerdict verdict) {
+        if (verdict instanceof ReadVerdict.Refused refused) {
+            return Read.Result.refused(refused.error());
+        }
+        return request.isolation() == Isolation.LOG_END || lease.isHeld()
+                ? Read.Result.nothing(0, 0, 0, request.isolation() == Isolation.READ_COMMITTED)
+                : withoutLease(request);
+    }
+
+    /** A Kafka consumer looks for another leader. The node's own readers follow the metadata, and only have to retry. */
+    private static Read.Result withoutLease(Read request) {
+        return Read.Result.refused(
+                request.isKafkaConsumer() ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.OFFSET_NOT_AVAILABLE);
+    }
+
+    /** librdkafka leaves a follower only for the node that a response prefers, and Java's consumer only after an error. */
+    private static Read.Result backToLeader(HostedPartition partition) {
+        return Read.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER)
+                .redirectedTo(partition.follower().leaderId());
+    }
+
+    /**
+     * Makes sure that a successful result does not say that nothing newer exists, unless this replica knows that. The read
+     * has already waited, so a client that retries does not spin.
+     */
+    private Read.Result vouched(HostedPartition partition, Read.Part part, Read request, Read.Result result) {
+        Coverage coverage = partition.coverage();
+        if (request.isolation() == Isolation.LOG_END) {
+            boolean isLacking = request.follower() != null && partition.isCompacted() && coverage.lacksRecords();
+            return isLacking && !result.records().isEmpty() ? result.withEnds(-1, -1) : result;
+        }
+        boolean isLeading = partition.leader().isLeading();
+        boolean hasLease = lease.isHeld();
+        // The node's own readers ask the leader about the end anyway.
+        if (result.error() != Errors.NONE || coverage.knowsEnd(hasLease) || !(isLeading || request.isKafkaConsumer())) {
+            return result;
+        }
+        boolean hasAll = coverage.hasAllAcknowledged(hasLease);
+        boolean awaitsTransaction = hasAll && !isLeading && result.lastStableOffset() < result.highWatermark();
+        boolean isCommitted = request.isolation() == Isolation.READ_COMMITTED;
+        long visibleEnd = isCommitted ? result.lastStableOffset() : result.highWatermark();
+        if (result.records().isEmpty() && part.fetchOffset() >= visibleEnd && !(isCommitted && awaitsTransaction)) {
+            if (hasAll) {
+                return Read.Result.refused(Errors.OFFSET_NOT_AVAILABLE);
+            }
+            return isLeading ? withoutLease(request) : backToLeader(partition);
+        }
+        if (!request.isKafkaConsumer()) {
+            // Without records, these readers skip to the end that they get, because compaction has left a gap.
+            return result.records().isEmpty()
+                    ? result
+                    : result.withEnds(result.highWatermark() + 1, result.lastStableOffset() + 1);
+        }
+        long end = hasAll ? partition.log().logEndOffset() : -1;
+        return result.withEnds(end, awaitsTransaction ? result.lastStableOffset() : end);
     }
 
     private Read.Result read(
@@ -232,8 +309,16 @@ final class PartitionReader {
             return switch (verdict) {
                 case ReadVerdict.Refused refused -> refused(partition, part, request, refused.error());
                 case ReadVerdict.Diverged diverged -> diverged(partition.atEnd(request), diverged.from());
+                case ReadVerdict.Redirected to ->
+                    partition.leader().isLeading()
+                            ? partition.atEnd(request).redirectedTo(to.nodeId())
+                            : backToLeader(partition);
                 case ReadVerdict.Served served ->
-                    isPostponed ? partition.atEnd(request) : records(partition, part, request, remote);
+                    vouched(
+                            partition,
+                            part,
+                            request,
+                            isPostponed ? partition.atEnd(request) : records(partition, part, request, remote));
             };
         } catch (StorageException offline) {
             return Read.Result.refused(Errors.KAFKA_STORAGE_ERROR);
@@ -246,7 +331,7 @@ final class PartitionReader {
                 LogRead.Records.empty(part.fetchOffset()),
                 partition.leader().highWatermark(),
                 -1,
-                partition.resetOffset(request),
+                partition.coverage().startOffset(request.follower() != null),
                 null,
                 null);
     }

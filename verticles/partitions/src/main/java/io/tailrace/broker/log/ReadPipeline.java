@@ -100,8 +100,13 @@ final class ReadPipeline {
         this.shard = shard;
     }
 
-    void answer(Call<?> call, Read request, @Nullable HostedPartition[] hosted) {
-        answer(call, request, hosted, reader.validate(request, hosted));
+    /** See {@link PartitionReader#awaitsLease}. */
+    boolean awaitsLease(Read request) {
+        return reader.awaitsLease(request);
+    }
+
+    void answer(Call<?> call, Read request, @Nullable HostedPartition[] hosted, HostedPartitions partitions) {
+        answer(call, request, hosted, reader.validate(request, hosted, partitions));
     }
 
     /**

@@ -10,6 +10,9 @@ sealed interface ReadVerdict {
     /** An error, which is returned without waiting. */
     record Refused(Errors error) implements ReadVerdict {}
 
+    /** The consumer is sent to another replica, without waiting. */
+    record Redirected(int nodeId) implements ReadVerdict {}
+
     /** The reader's log has diverged from this one (KIP-595). This is returned without waiting. */
     record Diverged(Read.Divergence from) implements ReadVerdict {}
 

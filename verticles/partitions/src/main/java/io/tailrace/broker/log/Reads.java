@@ -116,10 +116,12 @@ final class Reads {
         if (urgent) {
             request.gate().open();
         }
-        if (request.gate().add(availableBytes) || nowMs >= request.deadlineMs()) {
+        boolean isDue = request.gate().add(availableBytes) || nowMs >= request.deadlineMs();
+        if (isDue && (urgent || availableBytes > 0 || !reader.awaitsLease(request))) {
             parked.answerNow(call, read, remaining, verdicts);
         } else {
-            parked.park(new ParkedRead(parked, call, read, remaining, partitions, session));
+            ParkedRead waiting = new ParkedRead(parked, call, read, remaining, partitions, session);
+            parked.park(waiting, isDue ? nowMs : request.deadlineMs());
         }
     }
 
@@ -141,6 +143,12 @@ final class Reads {
             HostedPartition partition,
             Read.Part part,
             long nowMs) {
+        if (partition.isCompacted()
+                && partition
+                        .coverage()
+                        .onFollowerFetch(follower.nodeId(), part.fetchOffset(), part.logStartOffset(), nowMs)) {
+            partition.log().abortCleaning();
+        }
         LeaderEvent.SessionFetch inSession = session == null || part.isThrottled() || startsLater(partition, part)
                 ? null
                 : new LeaderEvent.SessionFetch(session, part.lastFetchedEpoch(), part.highWatermark());

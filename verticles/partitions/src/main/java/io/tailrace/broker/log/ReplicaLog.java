@@ -19,6 +19,11 @@ record ReplicaLog(PartitionLog log) implements FollowerLog {
     }
 
     @Override
+    public boolean hasLostStart() {
+        return log.hasLostStart();
+    }
+
+    @Override
     public long logEndOffset() {
         return log.logEndOffset();
     }

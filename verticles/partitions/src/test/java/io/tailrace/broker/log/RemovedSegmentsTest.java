@@ -150,7 +150,7 @@ class RemovedSegmentsTest {
         partition.topic(controller.image().topic("t").orElseThrow());
         assertThat(partition.image().elr()).containsExactly(2);
 
-        assertThat(partition.leavesToOthers(0, true)).isTrue();
+        assertThat(partition.coverage().isLeftToOthers(0, true)).isTrue();
     }
 
     /** Consumers would skip the records, and the backup would drop them. */
@@ -165,21 +165,21 @@ class RemovedSegmentsTest {
         partition.leader().step(new LeaderEvent.Elected<>(replicas, 5, 5), 0);
 
         assertThat(partition.startOffset()).isZero();
-        assertThat(partition.leavesToOthers(0, false)).isTrue();
-        assertThat(partition.leavesToOthers(0, true)).isFalse();
+        assertThat(partition.coverage().isLeftToOthers(0, false)).isTrue();
+        assertThat(partition.coverage().isLeftToOthers(0, true)).isFalse();
     }
 
     /** After a crash of all nodes, no follower is eligible, although one may have all records. */
     @Test
     void aFollowerRestartsAtALostStartOnlyIfNoOtherReplicaCanHaveTheRecords() throws IOException {
         start(List.of(1, 2, 3), 0);
-        assertThat(partition.mustYield()).isTrue();
+        assertThat(partition.coverage().mustYield()).isTrue();
         partition.markLeading();
 
-        assertThat(partition.delaysRestartOf(2)).isTrue();
-        assertThat(partition.delaysRestartOf(2)).isTrue();
-        assertThat(partition.delaysRestartOf(3)).isFalse();
-        assertThat(partition.delaysRestartOf(2)).isFalse();
+        assertThat(partition.coverage().delaysRestartOf(2)).isTrue();
+        assertThat(partition.coverage().delaysRestartOf(2)).isTrue();
+        assertThat(partition.coverage().delaysRestartOf(3)).isFalse();
+        assertThat(partition.coverage().delaysRestartOf(2)).isFalse();
     }
 
     private void start(List<Integer> replicas, long removed) throws IOException {

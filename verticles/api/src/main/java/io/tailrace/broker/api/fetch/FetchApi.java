@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * Followers do not use this API: a request from a replica is rejected as not authorized.
  *
  * <p>From version 11 (KIP-392), if the operator enabled it, a consumer that names its rack is redirected to an in-sync
- * replica there, at once and without records. A follower serves the records that it knows to be committed. A request
+ * replica there that has its offset and its listener, at once and without records. A follower serves the records that it knows to be committed. A request
  * for records that a node does not have yet waits. A follower that has left the ISR sends its consumers back.
  *
  * @param maxBytes the maximum size of one response ({@code fetch.max.bytes})
@@ -106,17 +106,14 @@ public record FetchApi(
                 Math.min(request.maxBytes(), maxBytes),
                 plan.positions().size());
         ask(context, request, plan, image, exchange);
-        Redirects redirects = context.apiVersion() >= FIRST_WITH_RACKS ? redirects(request, plan, image) : NO_REDIRECTS;
         if (context.apiVersion() >= FIRST_WITH_RACKS) {
             exchange.acceptAnyReplica();
         }
-        int minBytes = redirects.any() ? 0 : request.minBytes();
-        Future<Read.Result[]> results = exchange.run(Math.min(minBytes, Math.min(request.maxBytes(), maxBytes)));
+        Future<Read.Result[]> results = exchange.run(Math.min(request.minBytes(), Math.min(request.maxBytes(), maxBytes)));
         context.longPoll().onEnd(exchange::endWaiting);
         return results.map(found -> {
-            Read.Result[] sent = redirects.apply(found);
-            countCrossRack(request.rackId(), sent);
-            return fill(context, response, plan, image, sent, redirects);
+            countCrossRack(request.rackId(), found);
+            return fill(context, response, plan, image, found);
         });
     }
 
@@ -162,61 +159,22 @@ public record FetchApi(
             } else if (isOutOfSync(topic.partitions().get(target.partition()))) {
                 exchange.refuse(i, Errors.NOT_LEADER_OR_FOLLOWER);
             } else {
-                exchange.ask(i, positions.get(i).part(PartitionKey.of(topic, target.partition())));
+                Read.Part part = positions.get(i).part(PartitionKey.of(topic, target.partition()));
+                OptionalInt near = preferred(context, request, image, topic.partitions().get(target.partition()));
+                exchange.ask(i, near.isPresent() ? part.preferring(near.getAsInt()) : part);
             }
         }
     }
 
-    /** The preferred read replica for each position of the plan, or -1 if the consumer is not redirected. */
-    private record Redirects(int[] replicas, boolean any) {
-
-        int replica(int position) {
-            return replicas.length == 0 ? -1 : replicas[position];
-        }
-
-        /** A redirected consumer gets no records here. An error for a wrong position is kept. */
-        Read.Result[] apply(Read.Result[] found) {
-            for (int i = 0; i < replicas.length; i++) {
-                Read.Result result = found[i];
-                if (replicas[i] >= 0 && (result.error() != Errors.NONE || result.diverging() != null)) {
-                    replicas[i] = -1;
-                } else if (replicas[i] >= 0) {
-                    result.records().release();
-                    found[i] = Read.Result.nothing(
-                            result.highWatermark(),
-                            result.lastStableOffset(),
-                            result.logStartOffset(),
-                            result.aborted() != null);
-                }
-            }
-            return found;
-        }
-    }
-
-    private static final Redirects NO_REDIRECTS = new Redirects(new int[0], false);
-
-    private Redirects redirects(FetchRequestData request, FetchPlan plan, ClusterImage image) {
+    /** Returns the replica in the consumer's rack, if this node redirects and the consumer can reach one. */
+    private OptionalInt preferred(
+            RequestContext context, FetchRequestData request, ClusterImage image, PartitionImage partition) {
         if (sendingNode.isEmpty() || request.rackId().isEmpty()) {
-            return NO_REDIRECTS;
+            return OptionalInt.empty();
         }
-        boolean any = false;
-        int[] replicas = new int[plan.positions().size()];
-        for (int i = 0; i < replicas.length; i++) {
-            FetchTarget target = plan.positions().get(i).target();
-            TopicImage topic = topic(image, target);
-            replicas[i] = topic == null
-                            || target.partition() < 0
-                            || target.partition() >= topic.partitions().size()
-                    ? -1
-                    : ReadReplicas.preferred(
-                                    image,
-                                    topic.partitions().get(target.partition()),
-                                    sendingNode.getAsInt(),
-                                    request.rackId())
-                            .orElse(-1);
-            any |= replicas[i] >= 0;
-        }
-        return any ? new Redirects(replicas, true) : NO_REDIRECTS;
+        return ReadReplicas.preferred(
+                image, partition, sendingNode.getAsInt(), request.rackId(), node -> new CurrentLeaders(image, context)
+                        .isReachable(node));
     }
 
     private static @Nullable TopicImage topic(ClusterImage image, FetchTarget target) {
@@ -241,14 +199,13 @@ public record FetchApi(
             FetchResponseData response,
             FetchPlan plan,
             ClusterImage image,
-            Read.Result[] results,
-            Redirects redirects) {
+            Read.Result[] results) {
         boolean[] told = plan.markSent(results);
         CurrentLeaders leaders = new CurrentLeaders(image, context);
         FetchTarget previous = null;
         List<PartitionData> partitions = List.of();
         for (int i = 0; i < results.length; i++) {
-            if (told[i] || redirects.replica(i) >= 0) {
+            if (told[i] || results[i].preferredReplica() >= 0) {
                 FetchTarget target = plan.positions().get(i).target();
                 if (previous == null || !target.isSameTopic(previous)) {
                     previous = target;
@@ -260,7 +217,7 @@ public record FetchApi(
                                     .setPartitions(partitions));
                 }
                 PartitionData answer = answer(context, image, target, results[i], leaders);
-                answer.setPreferredReadReplica(redirects.replica(i));
+                answer.setPreferredReadReplica(results[i].preferredReplica());
                 partitions.add(answer);
             }
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.api.fetch;
 
+import java.util.function.IntPredicate;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.PartitionImage;
@@ -12,7 +13,7 @@ import java.util.OptionalInt;
  * next one after the leader in the replica list, which spreads the partitions.
  *
  * <p>Kafka's RackAwareReplicaSelector takes the most caught-up replica instead. That is not needed here, because a
- * follower lets a fetch wait until it has the records.
+ * follower lets a fetch wait until it has the records. The shard checks that the follower still has the offset.
  */
 public final class ReadReplicas {
 
@@ -23,6 +24,12 @@ public final class ReadReplicas {
      * lead.
      */
     public static OptionalInt preferred(ClusterImage image, PartitionImage partition, int nodeId, String rack) {
+        return preferred(image, partition, nodeId, rack, any -> true);
+    }
+
+    /** Like the above, but considers only the nodes that the consumer can reach. */
+    public static OptionalInt preferred(
+            ClusterImage image, PartitionImage partition, int nodeId, String rack, IntPredicate reachable) {
         if (rack.isEmpty() || partition.leader() != nodeId || isIn(rack, nodeId, image)) {
             return OptionalInt.empty();
         }
@@ -30,7 +37,7 @@ public final class ReadReplicas {
         int start = partition.replicas().indexOf(nodeId);
         for (int i = 1; i < count; i++) {
             int candidate = partition.replicas().get((start + i) % count);
-            if (partition.isr().contains(candidate) && isIn(rack, candidate, image)) {
+            if (partition.isr().contains(candidate) && isIn(rack, candidate, image) && reachable.test(candidate)) {
                 return OptionalInt.of(candidate);
             }
         }
