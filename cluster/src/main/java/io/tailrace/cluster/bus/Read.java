@@ -192,7 +192,7 @@ public record Read(
      * @param highWatermark or -1 with an error. A replica that does not know the end of the partition returns a higher
      *     offset with its records, also as {@code lastStableOffset}, so that no reader stops early. A Kafka consumer
      *     may get -1 instead
-     * @param aborted sorted by first offset; null unless read committed
+     * @param aborted sorted by first offset; null unless read committed, or the backup reads attached records
      * @param diverging the epoch and offset at which the reader's log diverges from the leader's; null if it does not
      * @param preferredReplica the node from which the consumer should read instead, or -1
      */

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup;
 
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.Set;
 import io.tailrace.broker.backup.BackupCall.Reached;
 import io.tailrace.broker.backup.BackupCall.UploadRanges;
 import io.tailrace.broker.backup.BackupCall.Uploaded;
@@ -164,6 +168,9 @@ final class ExtentCopier {
         int epoch = before.lastEpoch();
         long checksum = NO_BATCH;
         boolean isCompacted = false;
+        Set<Long> committed = new TreeSet<>(
+                before.extents().isEmpty() ? List.of() : before.extents().getLast().committed());
+        Map<Long, Long> markers = new HashMap<>();
         batch.over(read.batches());
         while (batch.next() && batch.baseOffset() < range.to()) {
             if (BatchChecks.integrity(batch) != BatchVerdict.VALID || batch.nextOffset() <= next) {
@@ -171,6 +178,14 @@ final class ExtentCopier {
                 return before.withError(Errors.CORRUPT_MESSAGE);
             }
             isCompacted |= batch.baseOffset() > next || batch.recordCount() <= batch.lastOffsetDelta();
+            if (batch.isTransactional() && !batch.isControl() && isKnownToBeCommitted(read, markers)) {
+                committed.add(batch.producerId());
+            } else if (!committed.isEmpty()) {
+                committed.remove(batch.producerId());
+            }
+            if (batch.isControl() && read.aborted() != null) {
+                markers.put(batch.producerId(), batch.baseOffset());
+            }
             next = batch.nextOffset();
             epoch = batch.partitionLeaderEpoch();
             checksum = checksum(read.batches());
@@ -180,9 +195,23 @@ final class ExtentCopier {
             next = range.to(); // compaction has removed the rest of the range
             isCompacted = true;
         }
-        List<Extent> extents = joined(before.extents(), write(wanted, range.lifetime(), timeMs, from, next));
+        List<Extent> extents = joined(before.extents(), write(wanted, range.lifetime(), timeMs, from, next), committed);
         return new Reached(
                 Errors.NONE, extents, epoch, isCompacted ? read.highWatermark() : before.compactedAt(), checksum);
+    }
+
+    /**
+     * Returns true if the current batch was attached, and no aborted transaction of its producer has begun since that
+     * producer's last marker.
+     */
+    private boolean isKnownToBeCommitted(LeaderLogs.Fetched read, Map<Long, Long> markers) {
+        List<Read.AbortedTransaction> aborted = read.aborted();
+        long marker = markers.getOrDefault(batch.producerId(), -1L);
+        return aborted != null
+                && aborted.stream()
+                        .noneMatch(it -> it.producerId() == batch.producerId()
+                                && it.firstOffset() > marker
+                                && it.firstOffset() <= batch.baseOffset());
     }
 
     private Extent write(ByteBuffer batches, String lifetime, long timeMs, long from, long to) throws IOException {
@@ -199,14 +228,11 @@ final class ExtentCopier {
         return extent;
     }
 
-    private static List<Extent> joined(List<Extent> extents, Extent next) {
+    private static List<Extent> joined(List<Extent> extents, Extent next, Set<Long> committed) {
         List<Extent> all = new ArrayList<>(extents);
-        if (!all.isEmpty() && all.getLast().object().equals(next.object())) {
-            Extent last = all.removeLast();
-            all.add(new Extent(last.object(), last.position(), last.bytes() + next.bytes(), last.from(), next.to(), 0));
-        } else {
-            all.add(next);
-        }
+        Extent first = !all.isEmpty() && all.getLast().object().equals(next.object()) ? all.removeLast() : next;
+        int bytes = next.position() + next.bytes() - first.position();
+        all.add(new Extent(next.object(), first.position(), bytes, first.from(), next.to(), 0, List.copyOf(committed)));
         return all;
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup;
 
+import org.jspecify.annotations.Nullable;
+import java.util.List;
 import io.tailrace.broker.backup.format.MissingRange;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
@@ -15,8 +17,16 @@ interface LeaderLogs {
     /**
      * @param error OFFSET_OUT_OF_RANGE also if the log has diverged from the requested epoch and offset
      * @param batches whole batches, including those beyond the high watermark; valid until the next read
+     * @param aborted the aborted transactions if the batches were attached from another cluster, whose other transactions
+     *     are committed even without a marker; otherwise null
      */
-    record Fetched(Errors error, ByteBuffer batches, long highWatermark) {}
+    record Fetched(
+            Errors error, ByteBuffer batches, long highWatermark, @Nullable List<Read.AbortedTransaction> aborted) {
+
+        Fetched(Errors error, ByteBuffer batches, long highWatermark) {
+            this(error, batches, highWatermark, null);
+        }
+    }
 
     /** Reads about a megabyte. */
     Fetched read(Read.Part part) throws IOException;

@@ -68,7 +68,7 @@ final class ShardLogs implements LeaderLogs {
             buffer.clear();
             records.slices().forEach(slice -> slice.copyTo(buffer));
             Errors error = result.diverging() == null ? result.error() : Errors.OFFSET_OUT_OF_RANGE;
-            return new Fetched(error, buffer.flip(), result.highWatermark());
+            return new Fetched(error, buffer.flip(), result.highWatermark(), result.aborted());
         } catch (StorageException failed) {
             return new Fetched(Errors.KAFKA_STORAGE_ERROR, buffer.limit(0), -1);
         } finally {

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup;
 
+import org.apache.kafka.common.protocol.Errors;
+import io.tailrace.cluster.bus.Read;
+import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.backup.format.BackupFolder;
@@ -112,6 +115,44 @@ final class PartialRestoreTest {
 
         assertThat(markers).containsExactly("1 ABORT", "4 COMMIT");
         assertThat(missing).singleElement().asString().contains("offsets 1 to 3", "1 transactions");
+    }
+
+    /** Producer 7 has aborted one transaction and committed the next; 8 has aborted. Only the first marker was uploaded. */
+    @Test
+    void anAttachedTransactionWithoutItsMarkerKeepsItsOutcome() throws IOException {
+        ByteBuffer log = ByteBuffer.allocate(1_000);
+        Stream.of(transactional(0, 7), marker(1, ControlRecordType.ABORT), transactional(2, 7), transactional(3, 8))
+                .forEach(batch -> log.put(batch.buffer()));
+        var aborted = List.of(new Read.AbortedTransaction(7, 0), new Read.AbortedTransaction(8, 3));
+        LeaderLogs attached = part -> new LeaderLogs.Fetched(Errors.NONE, log.flip(), 4, aborted);
+        BackupFolder folder = new BackupFolder(store, "attached", ModelCluster.KEY);
+        PartitionKey key = new PartitionKey(Uuid.ONE_UUID, "topic", 0);
+        var request =
+                new BackupCall.UploadRanges("attached", 0, 1, List.of(new BackupCall.Wanted(key, 0, 0, -1, 4, "", 0)));
+        List<Extent> extents = new ExtentCopier(folder, attached, new Random(0), () -> true, 1 << 20)
+                .copy(request)
+                .ranges()
+                .getFirst()
+                .extents();
+
+        List<String> markers = new ArrayList<>();
+        PartitionCopy copy = PartitionCopy.empty(key, 0, 0).continued(extents, 0, 0, 0);
+        RestoredBatches.read(folder, copy, read -> MemoryRecords.readableRecords(read)
+                .batches()
+                .forEach(batch -> {
+                    if (batch.isControlBatch()) {
+                        markers.add(batch.producerId() + " "
+                                + ControlRecordType.parse(
+                                        batch.iterator().next().key()));
+                    }
+                }));
+
+        assertThat(markers).containsExactly("7 ABORT", "7 COMMIT", "8 ABORT");
+    }
+
+    private static MemoryRecords transactional(long offset, long producerId) {
+        return MemoryRecords.withTransactionalRecords(
+                offset, Compression.NONE, producerId, (short) 0, 0, 0, new SimpleRecord(0, new byte[1]));
     }
 
     private static MemoryRecords marker(long offset, ControlRecordType type) {

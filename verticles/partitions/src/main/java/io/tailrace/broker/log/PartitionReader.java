@@ -419,13 +419,20 @@ final class PartitionReader {
         List<Read.AbortedTransaction> aborted;
         try {
             lastStableOffset = partition.log().lastStableOffset(highWatermark);
-            aborted = committed ? aborted(partition.log(), remote, part.fetchOffset(), records.endOffset()) : null;
+            // The backup must know which attached transactions are committed, because their markers may be missing.
+            boolean isAttached = remote != null && isolation == Isolation.LOG_END && isAttached(partition, part);
+            aborted = committed || isAttached ? aborted(partition.log(), remote, part.fetchOffset(), records.endOffset()) : null;
         } catch (StorageException unreadable) {
             records.release();
             throw unreadable;
         }
         return new Read.Result(
                 Errors.NONE, records, highWatermark, lastStableOffset, partition.startOffset(request), aborted, null);
+    }
+
+    private static boolean isAttached(HostedPartition partition, Read.Part part) {
+        RemoteLog log = partition.remote();
+        return log != null && log.origins().stream().anyMatch(origin -> part.fetchOffset() < origin.endOffset());
     }
 
     /** Producers wait for an in-sync follower anyway. Any other could delay them while its response waits for the disk. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup.format;
 
+import java.util.HashSet;
+import java.util.Set;
 import io.tailrace.broker.store.DamagedObjectException;
 import io.tailrace.broker.store.Deadlines;
 import io.tailrace.protocol.record.BatchChecks;
@@ -32,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and checks the stored batches of a partition for a restore, and adds an abort marker for each transaction that
- * is still open at the end. The result is deterministic, so all replicas get the same bytes.
+ * is still open at the end, or a commit marker if its outcome is known. The result is deterministic, so all replicas get the same bytes.
  *
  * <p>Damaged data becomes a gap in the offsets, like one left by compaction. Transactions that are open before a gap
  * are aborted within it, if it has enough offsets for the markers. Otherwise a later commit of the same producer could
@@ -60,6 +62,9 @@ public final class RestoredBatches {
 
     /** The epoch of each producer with an open transaction. */
     private final NavigableMap<Long, Short> open = new TreeMap<>();
+
+    /** The producers whose open transaction is known to be committed; see {@link Extent#committed}. */
+    private final Set<Long> committed = new HashSet<>();
 
     private ByteBuffer chunk;
     private long nextOffset;
@@ -120,7 +125,7 @@ public final class RestoredBatches {
         unlisted.forEach(range -> beginGap(range.reason()));
         put(endGap(copy.end()));
         nextOffset = copy.end();
-        put(abortOpenTransactions(Long.MAX_VALUE));
+        put(endOpenTransactions(Long.MAX_VALUE, committed));
         flush();
         for (SimpleRecord record : additions) {
             sink.accept(MemoryRecords.withRecords(nextOffset++, Compression.NONE, leaderEpoch, record)
@@ -159,6 +164,11 @@ public final class RestoredBatches {
             position += size;
             if (batch.nextOffset() > copy.start()) {
                 keepBatch(size);
+                if (extent.committed().contains(batch.producerId())) {
+                    committed.add(batch.producerId());
+                } else if (!committed.isEmpty()) {
+                    committed.remove(batch.producerId());
+                }
             }
             if (chunk.position() >= CHUNK_BYTES) {
                 flush();
@@ -217,7 +227,7 @@ public final class RestoredBatches {
         }
         missing.onMissing(new MissingRange(covered, to, open.size(), reason));
         nextOffset = covered;
-        List<ByteBuffer> batches = abortOpenTransactions(to);
+        List<ByteBuffer> batches = endOpenTransactions(to, Set.of());
         if (nextOffset < to && to == copy.end()) {
             // An empty batch keeps the log's end offset, so that the lost offsets are not assigned again.
             batches.add(emptyBatch(to - 1));
@@ -253,21 +263,22 @@ public final class RestoredBatches {
         }
     }
 
-    /** Returns abort markers for the open transactions, as many as there are offsets below a limit. */
-    private List<ByteBuffer> abortOpenTransactions(long offsetLimit) {
+    /** Returns markers for the open transactions, as many as there are offsets below a limit. All others than those to commit are aborted. */
+    private List<ByteBuffer> endOpenTransactions(long offsetLimit, Set<Long> toCommit) {
         List<ByteBuffer> markers = new ArrayList<>();
         while (!open.isEmpty() && nextOffset < offsetLimit) {
             Map.Entry<Long, Short> producer = open.pollFirstEntry();
+            boolean commits = toCommit.contains(producer.getKey());
+            aborted += commits ? 0 : 1;
             markers.add(MemoryRecords.withEndTransactionMarker(
                             nextOffset++,
                             timestampMs,
                             leaderEpoch,
                             producer.getKey(),
                             producer.getValue(),
-                            new EndTransactionMarker(ControlRecordType.ABORT, 0))
+                            new EndTransactionMarker(commits ? ControlRecordType.COMMIT : ControlRecordType.ABORT, 0))
                     .buffer());
         }
-        aborted += markers.size();
         return markers;
     }
 
