@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
+import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.ShardSplit;
 import io.tailrace.cluster.bus.AlignMirrored.BatchIdentity;
@@ -228,9 +229,10 @@ final class SourceFetcher {
             own.image().topic(partition.topic.id()).ifPresent(topic -> settings.putAll(topic.configs()));
             long keptMs = Long.parseLong(settings.getOrDefault(TopicConfig.DELETE_RETENTION_MS_CONFIG, "0")
                     .strip());
-            if (settings.getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "")
-                            .contains(TopicConfig.CLEANUP_POLICY_COMPACT)
-                    && System.currentTimeMillis() - partition.completeAtMs >= keptMs) {
+            boolean dropsTombstones = StreamTopics.isVersion2(settings)
+                    || settings.getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "")
+                            .contains(TopicConfig.CLEANUP_POLICY_COMPACT);
+            if (dropsTombstones && System.currentTimeMillis() - partition.completeAtMs >= keptMs) {
                 partition.halt(Halt.MISSED_TOMBSTONES);
             }
         }
