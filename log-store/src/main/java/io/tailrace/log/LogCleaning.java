@@ -127,7 +127,11 @@ final class LogCleaning {
     }
 
     private CleanableLog snapshot(
-            LoadedLog loaded, long highWatermark, long keepsDeletionsFrom, List<AbortedTransaction> aborted, Map<Long, LastBatch> lastBatches) {
+            LoadedLog loaded,
+            long highWatermark,
+            long keepsDeletionsFrom,
+            List<AbortedTransaction> aborted,
+            Map<Long, LastBatch> lastBatches) {
         Segments segments = loaded.segments();
         List<SealedSegment> sealed = new ArrayList<>();
         for (int i = 0; i + 1 < segments.all().size(); i++) {
@@ -149,7 +153,7 @@ final class LogCleaning {
                         cleanedEndOffset,
                         segments.active().baseOffset(),
                         loaded.producers().lastStableOffset(highWatermark),
- keepsDeletionsFrom),
+                        keepsDeletionsFrom),
                 aborted,
                 lastBatches);
     }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log;
 
-import io.tailrace.log.producer.ProducerSnapshot;
-import io.tailrace.log.producer.ProducerDescription;
-import java.util.List;
 import io.tailrace.log.disk.StorageException;
+import io.tailrace.log.producer.ProducerDescription;
+import io.tailrace.log.producer.ProducerSnapshot;
 import io.tailrace.log.recovery.LoadedLog;
 import io.tailrace.log.segment.Segments;
+import java.util.List;
 
 /**
  * Removes records from a log. It truncates the end when the log diverges from the leader's, and deletes the start when

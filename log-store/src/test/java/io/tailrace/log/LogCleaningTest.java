@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log;
 
-import org.apache.kafka.common.record.internal.MemoryRecords;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.log.compaction.ClaimedPlan;
@@ -18,6 +17,7 @@ import java.util.Random;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 

@@ -289,7 +289,12 @@ class RetentionTest {
     @Test
     void aRetryOfADeletedBatchIsRecognizedAfterATruncation() {
         PartitionLog log = log("retention.ms", "-1", TopicSettings.INTERNAL_SEGMENT_BYTES, "250");
-        log.append(Batches.idempotent(7, 0, 0, Batches.record(0, "k", "v")), 0, AppendOrigin.CLIENT, TransactionTerms.NONE, 0);
+        log.append(
+                Batches.idempotent(7, 0, 0, Batches.record(0, "k", "v")),
+                0,
+                AppendOrigin.CLIENT,
+                TransactionTerms.NONE,
+                0);
         for (int i = 0; i < 40; i++) {
             write(log, i);
         }
@@ -298,7 +303,12 @@ class RetentionTest {
 
         log.truncateTo(10);
 
-        assertThat(log.append(Batches.idempotent(7, 0, 0, Batches.record(0, "k", "v")), 0, AppendOrigin.CLIENT, TransactionTerms.NONE, 0))
+        assertThat(log.append(
+                        Batches.idempotent(7, 0, 0, Batches.record(0, "k", "v")),
+                        0,
+                        AppendOrigin.CLIENT,
+                        TransactionTerms.NONE,
+                        0))
                 .isInstanceOf(AppendResult.Duplicate.class);
     }
 

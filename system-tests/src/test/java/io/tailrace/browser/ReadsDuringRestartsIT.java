@@ -99,7 +99,8 @@ final class ReadsDuringRestartsIT {
                 }
                 Map<String, Integer> before = Map.copyOf(completeReads);
                 nodes.eventually(Duration.ofMinutes(3), () -> assertThat(completeReads)
-                        .allSatisfy((reader, reads) -> assertThat(reads).as(reader).isGreaterThan(before.get(reader))));
+                        .allSatisfy(
+                                (reader, reads) -> assertThat(reads).as(reader).isGreaterThan(before.get(reader))));
             } finally {
                 isOver = true;
                 for (Thread reader : readers) {
@@ -216,7 +217,10 @@ final class ReadsDuringRestartsIT {
         words.addAll(rack.isEmpty() ? List.of() : List.of("-X", "client.rack=" + rack));
         Command.Result result = Command.of(words).run();
         return result.exitCode() == 0
-                ? (int) result.output().lines().filter(it -> it.endsWith("record")).count()
+                ? (int) result.output()
+                        .lines()
+                        .filter(it -> it.endsWith("record"))
+                        .count()
                 : FAILED;
     }
 }

@@ -55,8 +55,7 @@ final class VerifyReplicas {
                         .forEach(partition -> run.verify(topic, partition));
             }
             if (run.problems.isEmpty() && !call.has("--json")) {
-                return CommandOutput.say(
-                        call, "no replica differs in " + TopicEdits.count(run.compared, "partition"));
+                return CommandOutput.say(call, "no replica differs in " + TopicEdits.count(run.compared, "partition"));
             }
             CommandOutput.print(call, run.problems);
             return run.isOk ? 0 : 1;
@@ -96,7 +95,8 @@ final class VerifyReplicas {
                     "has missed a tombstone or transaction marker for offset " + offset));
             if (!wrong.isEmpty() && repairs) {
                 copyAgain(partition, replicas, wrong.keySet());
-                problems.row(topic, partition.partition(), null, "is copied again; tailrace reassignments shows how far");
+                problems.row(
+                        topic, partition.partition(), null, "is copied again; tailrace reassignments shows how far");
             }
             isOk &= wrong.isEmpty() || repairs;
         } catch (CommandException failure) {

@@ -138,7 +138,8 @@ public final class LogReplay {
 
     private void onRead(Read.Result result, Consumer<Part> state) {
         ByteBuffer bytes = copyAndRelease(result.records());
-        if (result.error() == Errors.OFFSET_NOT_AVAILABLE) { // the read has waited, and the leader does not know the end
+        if (result.error()
+                == Errors.OFFSET_NOT_AVAILABLE) { // the read has waited, and the leader does not know the end
             forgetEndUnlessLoaded();
             return;
         }

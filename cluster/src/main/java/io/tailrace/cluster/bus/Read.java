@@ -130,7 +130,16 @@ public record Read(
                 long logStartOffset,
                 long highWatermark,
                 long syncedOffset) {
-            this(partition, fetchOffset, maxBytes, leaderEpoch, lastFetchedEpoch, logStartOffset, highWatermark, syncedOffset, -1);
+            this(
+                    partition,
+                    fetchOffset,
+                    maxBytes,
+                    leaderEpoch,
+                    lastFetchedEpoch,
+                    logStartOffset,
+                    highWatermark,
+                    syncedOffset,
+                    -1);
         }
 
         /** Creates the request for one partition from a follower that has synced its whole log. */
@@ -160,7 +169,8 @@ public record Read(
 
         /** Returns a copy of this consumer's request that the leader may redirect to a follower. */
         public Part preferring(int replica) {
-            return new Part(partition, fetchOffset, maxBytes, leaderEpoch, lastFetchedEpoch, -1, -1, fetchOffset, replica);
+            return new Part(
+                    partition, fetchOffset, maxBytes, leaderEpoch, lastFetchedEpoch, -1, -1, fetchOffset, replica);
         }
 
         public boolean isThrottled() {
@@ -221,7 +231,8 @@ public record Read(
 
         /** Returns a copy that sends the consumer to another node. */
         public Result redirectedTo(int node) {
-            return new Result(error, records, highWatermark, lastStableOffset, logStartOffset, aborted, diverging, node);
+            return new Result(
+                    error, records, highWatermark, lastStableOffset, logStartOffset, aborted, diverging, node);
         }
 
         /** Returns a copy with another high watermark and last stable offset. */

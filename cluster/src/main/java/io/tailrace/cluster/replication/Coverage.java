@@ -76,7 +76,8 @@ public final class Coverage {
     /** The position of each follower that copies this log from its start. Null if there has been none. */
     private @Nullable Map<Integer, Hold> holds;
 
-    // This follower's own copy: the leader's epoch and high watermarks, and how long that leader keeps tombstones for it.
+    // This follower's own copy: the leader's epoch and high watermarks, and how long that leader keeps tombstones for
+    // it.
     private int copyEpoch = -1;
     private long firstHighWatermark;
     private long lastHighWatermark;
@@ -254,7 +255,8 @@ public final class Coverage {
             firstHighWatermark = highWatermark;
             heldUntilMs = Long.MIN_VALUE;
         }
-        // This ends no later than the leader's hold, because the leader's high watermark is at least the last known one.
+        // This ends no later than the leader's hold, because the leader's high watermark is at least the last known
+        // one.
         boolean isHeld = position.fetchOffset() <= position.logStartOffset()
                 || (nowMs < heldUntilMs && position.fetchOffset() < lastHighWatermark);
         heldUntilMs = isHeld ? askedMs + TRUSTED_HOLD_MS : Long.MIN_VALUE;

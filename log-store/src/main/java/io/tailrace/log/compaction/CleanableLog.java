@@ -34,7 +34,12 @@ public record CleanableLog(
      * @param lastStableOffset at most the high watermark; records above it may be truncated or undecided
      * @param keepsDeletionsFrom tombstones and markers from here on stay beyond their horizon, because a replica needs them
      */
-    public record Bounds(long logStartOffset, long firstDirtyOffset, long activeBaseOffset, long lastStableOffset, long keepsDeletionsFrom) {
+    public record Bounds(
+            long logStartOffset,
+            long firstDirtyOffset,
+            long activeBaseOffset,
+            long lastStableOffset,
+            long keepsDeletionsFrom) {
 
         public Bounds(long logStartOffset, long firstDirtyOffset, long activeBaseOffset, long lastStableOffset) {
             this(logStartOffset, firstDirtyOffset, activeBaseOffset, lastStableOffset, Long.MAX_VALUE);

@@ -62,7 +62,8 @@ final class RetentionFilter {
         long firstNumber = nextNumber;
         nextNumber += batch.recordCount();
         boolean canDiscard = trail.canDiscard(batch);
-        boolean horizonPassed = batch.hasDeleteHorizon() && batch.baseTimestamp() <= nowMs && batch.lastOffset() < keepsDeletionsFrom;
+        boolean horizonPassed =
+                batch.hasDeleteHorizon() && batch.baseTimestamp() <= nowMs && batch.lastOffset() < keepsDeletionsFrom;
         if (canDiscard && (!batch.isControl() || horizonPassed)) {
             return withoutRecords(batch);
         }

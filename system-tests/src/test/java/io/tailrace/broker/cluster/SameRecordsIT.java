@@ -142,8 +142,8 @@ final class SameRecordsIT {
         TopicPartition partition = create("extra", Map.of());
         write("extra", 3, 10);
 
-        try (KafkaConsumer<byte[], byte[]> consumer = NODES[0].consumer(
-                partition, "client.rack", "rack3", "bootstrap.servers", NODES[0].address("EXTRA"))) {
+        try (KafkaConsumer<byte[], byte[]> consumer =
+                NODES[0].consumer(partition, "client.rack", "rack3", "bootstrap.servers", NODES[0].address("EXTRA"))) {
             assertThat(BrokerFixture.poll(consumer, 3)).hasSize(3);
         }
     }

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup;
 
-import java.util.HashMap;
-import java.util.Map;
-import java.util.TreeSet;
-import java.util.Set;
 import io.tailrace.broker.backup.BackupCall.Reached;
 import io.tailrace.broker.backup.BackupCall.UploadRanges;
 import io.tailrace.broker.backup.BackupCall.Uploaded;
@@ -21,7 +17,11 @@ import io.tailrace.protocol.record.RecordBatchView;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.common.protocol.Errors;
@@ -169,7 +169,9 @@ final class ExtentCopier {
         long checksum = NO_BATCH;
         boolean isCompacted = false;
         Set<Long> committed = new TreeSet<>(
-                before.extents().isEmpty() ? List.of() : before.extents().getLast().committed());
+                before.extents().isEmpty()
+                        ? List.of()
+                        : before.extents().getLast().committed());
         Map<Long, Long> markers = new HashMap<>();
         batch.over(read.batches());
         while (batch.next() && batch.baseOffset() < range.to()) {

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup;
 
-import org.jspecify.annotations.Nullable;
-import java.util.List;
 import io.tailrace.broker.backup.format.MissingRange;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /** Blocking reads of the logs that a node leads. */
 interface LeaderLogs {

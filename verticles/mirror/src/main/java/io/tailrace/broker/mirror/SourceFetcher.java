@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
-import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.ShardSplit;
 import io.tailrace.cluster.bus.AlignMirrored.BatchIdentity;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.ProducerIdRanges;
+import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.log.epoch.EpochEnd;
 import io.tailrace.protocol.record.RecordBatchView;
 import io.tailrace.protocol.time.SteadyClock;

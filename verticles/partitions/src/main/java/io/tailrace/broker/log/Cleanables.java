@@ -54,7 +54,8 @@ final class Cleanables {
         }
         try {
             return best.log()
-                    .claimForCleaning(best.leader().highWatermark(), best.coverage().keepsDeletionsFrom(nowMs), nowMs)
+                    .claimForCleaning(
+                            best.leader().highWatermark(), best.coverage().keepsDeletionsFrom(nowMs), nowMs)
                     .map(claimed -> new FindCleanable.Candidate(best.key(), claimed));
         } catch (StorageException offline) {
             return Optional.empty();

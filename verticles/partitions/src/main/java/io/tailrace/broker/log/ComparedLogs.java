@@ -91,6 +91,8 @@ final class ComparedLogs {
 
     /** Returns true if the intact part of the log has a record at this offset, written in this leader epoch. */
     static boolean hasRecord(HostedPartition partition, long offset, int epoch) {
-        return offset >= partition.coverage().intactFrom() && epoch >= 0 && partition.log().epochAt(offset) == epoch;
+        return offset >= partition.coverage().intactFrom()
+                && epoch >= 0
+                && partition.log().epochAt(offset) == epoch;
     }
 }

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
-import io.tailrace.protocol.record.RecordBatchView;
-import io.tailrace.cluster.replication.FetchAnswer;
-import io.tailrace.cluster.replication.Coverage;
 import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.cluster.bus.FollowerTurn;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.replication.CopySession;
+import io.tailrace.cluster.replication.Coverage;
+import io.tailrace.cluster.replication.FetchAnswer;
 import io.tailrace.cluster.replication.FetchPosition;
 import io.tailrace.cluster.replication.FollowerEffect;
 import io.tailrace.cluster.replication.FollowerEvent;
@@ -19,6 +18,7 @@ import io.tailrace.log.AppendResult;
 import io.tailrace.log.ShardLog;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.producer.TransactionTerms;
+import io.tailrace.protocol.record.RecordBatchView;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -342,7 +342,8 @@ final class Followers {
             }
             FetchPosition position = position(partition, nowMs);
             if (position != null) {
-                // A leader does not respond to a follower that knows everything, but this one must learn the leader's start.
+                // A leader does not respond to a follower that knows everything, but this one must learn the leader's
+                // start.
                 long known = partition.follower().leaderLogStart() < 0
                         ? Math.min(partition.leader().highWatermark(), position.logStartOffset())
                         : partition.leader().highWatermark();

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
-import io.tailrace.cluster.replication.Coverage;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
@@ -10,6 +9,7 @@ import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.cluster.replication.Coverage;
 import io.tailrace.cluster.replication.FollowerReplica;
 import io.tailrace.cluster.replication.HighWatermark;
 import io.tailrace.cluster.replication.LeaderReplica;
@@ -162,7 +162,9 @@ final class HostedPartition implements Coverage.Placement {
     /** Returns true if a read or the loading of the log has found corruption. */
     boolean isCorrupt() {
         // A tiered log is replaced only for a better one, and a leader's start shows whether there is one.
-        return corrupt || log.isCorrupt() || (coverage.lacksRecords() && (remote == null || follower.leaderLogStart() >= 0));
+        return corrupt
+                || log.isCorrupt()
+                || (coverage.lacksRecords() && (remote == null || follower.leaderLogStart() >= 0));
     }
 
     /** Marks the log as corrupt, because segments are missing that end at this offset. */

@@ -389,8 +389,9 @@ final class HostedPartitions {
      * an ISR change that the image does not show yet.
      */
     private void yieldIfIncomplete(HostedPartition hosted, long nowMs) {
-        ReplicaSet replicas =
-                hosted.coverage().mustYield() ? hosted.leader().settledReplicas().orElse(null) : null;
+        ReplicaSet replicas = hosted.coverage().mustYield()
+                ? hosted.leader().settledReplicas().orElse(null)
+                : null;
         if (replicas != null && replicas.partitionEpoch() == hosted.image().partitionEpoch()) {
             resign(hosted, Errors.NOT_LEADER_OR_FOLLOWER, nowMs);
             leadOrCompare(hosted, replicas, nowMs);

@@ -250,7 +250,7 @@ final class LogComparisons {
 
     /** Asks one node to compare its logs, and records the results. The future never fails. */
     private Future<?> ask(int node, Map<Election, CompareLogs.Part> parts) {
-        return channel.ask(node, new CompareLogs(List.copyOf(parts.values())), REQUEST_TIMEOUT_MS)
+        return channel.askEvenIfFenced(node, new CompareLogs(List.copyOf(parts.values())), REQUEST_TIMEOUT_MS)
                 .transform(reply -> {
                     int index = 0;
                     for (Election election : parts.keySet()) {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
-import io.tailrace.cluster.replication.Coverage;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.replication.Coverage;
 import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.LogRead;
 import io.tailrace.log.PartitionLog;
@@ -78,7 +78,9 @@ final class PartitionReader {
         }
         boolean rejectsPosition =
                 !(verdict instanceof ReadVerdict.Refused refused) || refused.error() == Errors.OFFSET_OUT_OF_RANGE;
-        return rejectsPosition && request.isKafkaConsumer() && partition.follower().isFollowing()
+        return rejectsPosition
+                        && request.isKafkaConsumer()
+                        && partition.follower().isFollowing()
                 ? new ReadVerdict.Redirected(partition.follower().leaderId())
                 : verdict;
     }
@@ -421,7 +423,9 @@ final class PartitionReader {
             lastStableOffset = partition.log().lastStableOffset(highWatermark);
             // The backup must know which attached transactions are committed, because their markers may be missing.
             boolean isAttached = remote != null && isolation == Isolation.LOG_END && isAttached(partition, part);
-            aborted = committed || isAttached ? aborted(partition.log(), remote, part.fetchOffset(), records.endOffset()) : null;
+            aborted = committed || isAttached
+                    ? aborted(partition.log(), remote, part.fetchOffset(), records.endOffset())
+                    : null;
         } catch (StorageException unreadable) {
             records.release();
             throw unreadable;

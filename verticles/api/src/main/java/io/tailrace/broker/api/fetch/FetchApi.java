@@ -109,7 +109,8 @@ public record FetchApi(
         if (context.apiVersion() >= FIRST_WITH_RACKS) {
             exchange.acceptAnyReplica();
         }
-        Future<Read.Result[]> results = exchange.run(Math.min(request.minBytes(), Math.min(request.maxBytes(), maxBytes)));
+        Future<Read.Result[]> results =
+                exchange.run(Math.min(request.minBytes(), Math.min(request.maxBytes(), maxBytes)));
         context.longPoll().onEnd(exchange::endWaiting);
         return results.map(found -> {
             countCrossRack(request.rackId(), found);
@@ -160,7 +161,8 @@ public record FetchApi(
                 exchange.refuse(i, Errors.NOT_LEADER_OR_FOLLOWER);
             } else {
                 Read.Part part = positions.get(i).part(PartitionKey.of(topic, target.partition()));
-                OptionalInt near = preferred(context, request, image, topic.partitions().get(target.partition()));
+                OptionalInt near =
+                        preferred(context, request, image, topic.partitions().get(target.partition()));
                 exchange.ask(i, near.isPresent() ? part.preferring(near.getAsInt()) : part);
             }
         }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.api.fetch;
 
-import java.util.function.IntPredicate;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.PartitionImage;
 import java.util.OptionalInt;
+import java.util.function.IntPredicate;
 
 /**
  * Chooses a consumer's preferred read replica (KIP-392): one in the consumer's rack, if the leader is in another. Only

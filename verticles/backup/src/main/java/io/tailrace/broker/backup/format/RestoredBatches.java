@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup.format;
 
-import java.util.HashSet;
-import java.util.Set;
 import io.tailrace.broker.store.DamagedObjectException;
 import io.tailrace.broker.store.Deadlines;
 import io.tailrace.protocol.record.BatchChecks;
@@ -17,10 +15,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.TimestampType;
