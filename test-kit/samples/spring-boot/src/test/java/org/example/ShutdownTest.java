@@ -19,6 +19,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.TopicPartition;
@@ -46,7 +47,8 @@ class ShutdownTest {
             first.order("ada");
             first.awaitLine("charging ada");
             first.terminate();
-            assertThat(first.log()).contains("processing billing has finished").doesNotContain(" WARN ", " ERROR ");
+            assertThat(first.log()).contains("processing billing has finished");
+            assertThat(first.warnings()).isEmpty();
         }
         assertThat(client.admin().committed("billing").await().atMost(TIMEOUT))
                 .containsEntry(new TopicPartition("orders", 0), 1L);
@@ -62,7 +64,8 @@ class ShutdownTest {
             assertThat(second.get("/actuator/metrics/tailrace.client.send")).contains("bills", "orders");
             await().atMost(TIMEOUT).until(() -> second.get("/actuator/metrics").contains("tailrace.client.lag"));
             second.terminate();
-            assertThat(second.log()).doesNotContain("charging ada", " WARN ", " ERROR ");
+            assertThat(second.log()).doesNotContain("charging ada");
+            assertThat(second.warnings()).isEmpty();
         }
     }
 
@@ -87,6 +90,13 @@ class ShutdownTest {
 
         String log() throws IOException {
             return new String(Files.readAllBytes(output), UTF_8);
+        }
+
+        /** Leaves out Vert.x' reports of slow event loops, which class loading causes on an overloaded machine. */
+        List<String> warnings() throws IOException {
+            return log().lines()
+                    .filter(line -> line.matches(".* (WARN|ERROR) .*") && !line.contains("BlockedThreadChecker"))
+                    .toList();
         }
 
         Matcher awaitLine(String regex) throws IOException {
