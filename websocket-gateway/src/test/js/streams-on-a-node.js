@@ -63,7 +63,7 @@ test('a lost version or value is rejected', async (t) => {
   for (const ifVersion of [undefined, '', '*', '✓', 1]) await assert.rejects(stream.append([1], { ifVersion }), { code: 'invalid-record' });
   for (const values of [[], 'text', [undefined]]) await assert.rejects(stream.append(values), { code: 'invalid-record' });
   await assert.rejects(stream.update(() => {}), { code: 'invalid-record' });
-  await assert.rejects(stream.append(['x'.repeat(1_000_000)]), { code: 'too-large' });
+  await assert.rejects(stream.append(['x'.repeat(16 << 20)]), { code: 'too-large' });
   assert.deepEqual(await stream.read(), MISSING);
 });
 

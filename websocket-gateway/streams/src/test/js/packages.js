@@ -17,7 +17,7 @@ const bearer = (/** @type {string} */ token) => ({ authorization: `Bearer ${toke
 const checks = {
   largeBatches: () => produceAndRead(url, numbers(3_000).map((it) => `${it}`.padEnd(1_000, 'x'))),
   tinyMessages: () => produceAndRead(url, numbers(25_000)),
-  aiSdk: () => answer({ writeUrl: url }, 2_000_000, (words) => words < 200),
+  aiSdk: () => answer({ writeUrl: url, headers: { 'Stream-TTL': '86400' } }, 2_000_000, (words) => words < 200),
 
   async yjs() {
     const server = new YjsServer({ dsServerUrl: node });

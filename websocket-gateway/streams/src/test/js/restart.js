@@ -54,7 +54,7 @@ await Promise.all([
     const [writeUrl, readUrl] = [index, index + 1].map((it) => `${nodes[it % nodes.length]}/v1/stream/answer-${index}`);
     return answer({ writeUrl, readUrl }, index % 10 === 0 ? 2_000_000 : 0, async (words) => {
       if (!writing.has(index) && writing.add(index).size === answers) console.log('started');
-      await pause(5 * answers);
+      await pause(10 * answers);
       return isRestarting || words < 10;
     });
   }),

@@ -39,7 +39,7 @@ export async function produceAndRead(url, messages, pause) {
 
 /**
  * Writes an answer as an application's server does, and follows it as its page does.
- * @param {{ writeUrl: string, readUrl?: string }} target
+ * @param {{ writeUrl: string, readUrl?: string, headers?: Record<string, string> }} target
  * @param {number} imageBytes 0 for an answer without an image
  * @param {(words: number) => Promise<boolean> | boolean} hasMore
  */

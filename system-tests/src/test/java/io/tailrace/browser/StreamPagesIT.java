@@ -4,6 +4,7 @@ package io.tailrace.browser;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.durable.StreamClient;
 import io.tailrace.broker.durable.StreamPackages;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
@@ -130,6 +131,33 @@ final class StreamPagesIT {
             ask(browser, 5);
             browser.named("h2", "Complete");
             assertThat(answer(browser)).isEqualTo(numbers(5));
+        }
+    }
+
+    @Test
+    void aPageOfAnotherOriginUsesOnlyTheBrowsersOwnMeans() throws Exception {
+        try (BrokerFixture node = BrokerFixture.start(dir.resolve("data"));
+                Chromium browser = new Chromium()) {
+            StreamClient streams = new StreamClient(node.httpPort());
+            streams.put("closed", StreamClient.TEXT, "once", "stream-closed", "true");
+            streams.put("image", "image/svg+xml", "<svg xmlns='http://www.w3.org/2000/svg' width='7' height='7'/>");
+            browser.open("http://localhost:" + node.httpPort() + "/healthz");
+            String script =
+                    """
+                    (async () => {
+                      const base = '%s';
+                      const headers = { traceparent: '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01', 'cache-control': 'no-cache' };
+                      const text = await (await fetch(base + 'closed', { headers, credentials: 'include' })).text();
+                      const image = Object.assign(new Image(), { src: base + 'image' });
+                      await image.decode();
+                      const events = new EventSource(base + 'closed?offset=-1&live=sse');
+                      const shown = [];
+                      events.addEventListener('data', (event) => shown.push(event.data));
+                      await new Promise((done) => (events.onerror = () => events.readyState === EventSource.CLOSED && done()));
+                      return `${text} ${image.width} ${shown}`;
+                    })().catch(String).then(arguments[0]);
+                    """;
+            assertThat(browser.later(script.formatted(streams.base()))).isEqualTo("once 7 once");
         }
     }
 

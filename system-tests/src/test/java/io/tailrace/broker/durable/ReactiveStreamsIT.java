@@ -181,7 +181,7 @@ final class ReactiveStreamsIT {
         assertThatThrownBy(() -> result(texts.append("json", "2"))).hasMessageContaining("application/json");
         assertThatThrownBy(() -> result(texts.append("empty", ""))).hasMessageContaining("empty");
         assertThatThrownBy(() -> result(texts.append("", "a"))).hasMessageContaining("name");
-        assertThatThrownBy(() -> result(texts.append("large", "x".repeat(1_000_001))))
+        assertThatThrownBy(() -> result(texts.append("large", "x".repeat((16 << 20) + 1))))
                 .isInstanceOf(RecordTooLargeException.class);
         assertThat(new StreamClient(node.httpPort()).get("json").body()).isEqualTo("[[1]]");
     }

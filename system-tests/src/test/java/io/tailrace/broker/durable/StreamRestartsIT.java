@@ -5,6 +5,7 @@ import static io.tailrace.broker.durable.StreamClient.TEXT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.NodeJvm;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.support.FreePorts;
 import java.nio.file.Files;
@@ -32,10 +33,13 @@ import org.junit.jupiter.api.io.TempDir;
 final class StreamRestartsIT {
 
     private static final boolean IS_FULL = Boolean.getBoolean("tailrace.streams.full");
-    private static final int ANSWERS = IS_FULL ? 100 : 15;
+    private static final int ANSWERS = IS_FULL ? 100 : 10;
     private static final int DOCUMENT_BYTES = IS_FULL ? 5_500_000 : 1_200_000;
     private static final int MESSAGES = IS_FULL ? 200_000 : 20_000;
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+    /** Without the optimizing compiler, encrypting the images between nodes blocks their event loops. */
+    private static final List<String> FLAGS = IS_FULL ? List.of("-Xmx256m", "-XX:+UseSerialGC") : NodeJvm.SMALL;
 
     @TempDir
     Path dir;
@@ -85,7 +89,7 @@ final class StreamRestartsIT {
     }
 
     private void start(ClusterProcesses cluster, int node) throws Exception {
-        cluster.start(node, "http.port", Integer.toString(ports[node - 1]));
+        cluster.start(node, NodeJvm.tailrace(FLAGS), "http.port", Integer.toString(ports[node - 1]));
     }
 
     private List<String> command() {

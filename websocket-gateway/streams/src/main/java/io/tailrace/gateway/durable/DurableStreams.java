@@ -57,6 +57,10 @@ public final class DurableStreams {
 
     private static final long MIN_BACKOFF_MS = 10;
     private static final long MAX_BACKOFF_MS = 250;
+
+    /** Each attempt sends the whole write to the leader, so a large one waits longer. */
+    private static final long RETRY_BYTES_PER_MS = 8 * 1024;
+
     private static final long KEEP_INDEXES_MS = 60_000;
 
     /** A node that has restarted soon gets its leaderships back. */
@@ -257,7 +261,7 @@ public final class DurableStreams {
                     ? startMs + WRITE_RETRY_MS
                     : backoffMs == MIN_BACKOFF_MS ? Math.min(deadlineMs, SteadyClock.nowMs() + RETRY_MS) : deadlineMs;
             if (mayRetry && !isClosed && SteadyClock.nowMs() < limitMs) {
-                return vertx.timer(backoffMs)
+                return vertx.timer(backoffMs + request.bytes() / RETRY_BYTES_PER_MS)
                         .transform(due -> attempt(
                                 request,
                                 startMs,
