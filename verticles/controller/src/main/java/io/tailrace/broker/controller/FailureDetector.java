@@ -302,7 +302,8 @@ public final class FailureDetector implements Lease {
         LeaseHolder.Accepted before = holder.heartbeat();
         for (int node : schedule.nextRound(images.image(), voters, it -> grants.hears(it, runningMs), runningMs)) {
             // A failed ping needs no handling: the lease expires, and the schedule counts the node as unreachable.
-            channel.askEvenIfFenced(node, ping, LeaseGrants.MAX_LEASE_MS).onSuccess(reply -> answered(node, sentMs, before, reply));
+            channel.askEvenIfFenced(node, ping, LeaseGrants.MAX_LEASE_MS)
+                    .onSuccess(reply -> answered(node, sentMs, before, reply));
         }
         answered(nodeId, sentMs, before, answer(ping));
     }
