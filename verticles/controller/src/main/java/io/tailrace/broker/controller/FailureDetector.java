@@ -12,6 +12,8 @@ import io.tailrace.cluster.liveness.Ping;
 import io.tailrace.cluster.liveness.PingSchedule;
 import io.tailrace.cluster.liveness.VoterReports;
 import io.tailrace.cluster.machine.RunningClock;
+import io.tailrace.cluster.metadata.BrokerImage;
+import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.Demotion;
 import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.MetadataLog;
@@ -74,6 +76,7 @@ public final class FailureDetector implements Lease {
     private @Nullable Heartbeat heartbeat;
     private @Nullable MessageConsumer<?> consumer;
     private @Nullable Long timerId;
+    private @Nullable ClusterImage loggedImage;
     private boolean isStopped;
     private List<Integer> voters = List.of();
     private List<Integer> unreachable = List.of();
@@ -219,6 +222,7 @@ public final class FailureDetector implements Lease {
         checkDisks(nowMs, runningMs);
         checkLease();
         checkDemotion();
+        logFailovers();
         pingAll();
         List<Integer> silent = schedule.unreachable(runningMs);
         if (!silent.equals(unreachable) || holder.needsHeartbeat(nowMs)) {
@@ -286,6 +290,25 @@ public final class FailureDetector implements Lease {
                             unreachable),
                     () -> LOG.info("node={} is no longer demoted", nodeId));
         }
+    }
+
+    /** Every node logs these, because the controller's own log may be on the machine that has failed. */
+    private void logFailovers() {
+        ClusterImage image = images.image();
+        ClusterImage before = loggedImage;
+        loggedImage = image;
+        if (before == null || before.version() == image.version()) {
+            return;
+        }
+        if (image.controllerId() >= 0 && image.controllerId() != before.controllerId()) {
+            LOG.info("node {} is now the controller", image.controllerId());
+        }
+        image.brokers().forEach((id, broker) -> {
+            BrokerImage earlier = before.brokers().get(id);
+            if (earlier != null && earlier.fenced() != broker.fenced()) {
+                LOG.info(broker.fenced() ? "node {} is fenced, and leads no partition" : "node {} is active", id);
+            }
+        });
     }
 
     private void beatNow() {
