@@ -335,7 +335,8 @@ public final class ControllerVerticle extends VerticleBase {
             watchId = Metronome.setPeriodic(vertx, tickMs, () -> {
                 take(new Ticked());
                 voteKeeper.tick(vertx, images.image());
-                if (Demotion.of(config.nodeId(), images.image()).isPresent()) {
+                if (Demotion.of(config.nodeId(), images.image()).isPresent()
+                        && log.voterIds().size() > 1) {
                     resign(new Resign("it is demoted"));
                 }
                 departed.due(images.image(), SteadyClock.nowMs()).forEach(this::unregister);
