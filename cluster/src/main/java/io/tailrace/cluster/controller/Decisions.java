@@ -91,7 +91,7 @@ final class Decisions {
         slowCopies = new SlowCopies(loads);
         meter = new MoveMeter(index, loads);
         stopping = new StoppingNodes(config, moves, index, reassignments, loads);
-        demotions = new Demotions(config.liveness().demotes(), moves, stopping);
+        demotions = new Demotions(config.liveness().demotes(), sessions, moves, stopping);
         heartbeats = new NodeHeartbeats(config, sessions, moves, stopping, demotions, new HotLeaders(config, loads));
         scaling = new ScalingStates(config, sessions, index, reassignments);
         brokers = new BrokerChanges(config, sessions, moves, heartbeats, scaling);
@@ -112,7 +112,7 @@ final class Decisions {
     /** Called when this node becomes the controller. */
     void begin(ClusterImage image, long newTerm, long nowMs) {
         term = newTerm;
-        demotions.begin();
+        demotions.begin(image);
         sessions.begin(image.brokers().values(), nowMs);
         loads.begin(image);
         stopping.begin();

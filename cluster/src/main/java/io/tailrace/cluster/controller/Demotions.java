@@ -25,6 +25,8 @@ import java.util.Optional;
  *       else the higher id.
  * </ul>
  *
+ * <p>The node's roles move only after it has seen its demotion, and so acknowledges only committed records.
+ *
  * <p>One node is demoted at a time. Its demotion ends when it has been healthy for {@link #PERIOD_MS}, when it is
  * fenced, or while another node waits to stop and so needs its replicas.
  */
@@ -44,6 +46,7 @@ final class Demotions {
     private static final int NO_NODE = -1;
 
     private final boolean isEnabled;
+    private final Sessions sessions;
     private final NodeMoves moves;
     private final StoppingNodes stopping;
     private final Map<Integer, NodeHealth> reports = new HashMap<>();
@@ -53,14 +56,19 @@ final class Demotions {
 
     private long sinceMs;
 
-    Demotions(boolean isEnabled, NodeMoves moves, StoppingNodes stopping) {
+    /** A version of the metadata that has the current demotion. */
+    private long demotedVersion;
+
+    Demotions(boolean isEnabled, Sessions sessions, NodeMoves moves, StoppingNodes stopping) {
         this.isEnabled = isEnabled;
+        this.sessions = sessions;
         this.moves = moves;
         this.stopping = stopping;
     }
 
     /** Called when this node becomes the controller. */
-    void begin() {
+    void begin(ClusterImage image) {
+        demotedVersion = image.version();
         reports.clear();
         candidate = NO_NODE;
     }
@@ -105,8 +113,8 @@ final class Demotions {
         if (!isAllowed || !nodes.contains(node) || hasLasted(isHealthy ? node : NO_NODE, nowMs)) {
             candidate = NO_NODE;
             draft.emitEach(List.of(new ConfigChanged(ConfigTarget.broker(node), Map.of(), List.of(Demotion.KEY))));
-        } else {
-            moves.demote(node, draft); // new topics and elections may have given it roles since the last check
+        } else if (sessions.hasApplied(node, demotedVersion)) {
+            moves.demote(node, draft); // at each check, because new topics and elections may give it roles
         }
     }
 
@@ -157,6 +165,6 @@ final class Demotions {
         candidate = NO_NODE;
         draft.emitEach(
                 List.of(new ConfigChanged(ConfigTarget.broker(node), Map.of(Demotion.KEY, reason.value()), List.of())));
-        moves.demote(node, draft);
+        demotedVersion = draft.image().version();
     }
 }

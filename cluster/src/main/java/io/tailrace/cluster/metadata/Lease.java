@@ -14,6 +14,14 @@ public interface Lease {
     boolean isHeld();
 
     /**
+     * Returns true if a leader may acknowledge records that only it has. A demoted node may not, although it holds its
+     * lease, because the controller is about to move its leaderships.
+     */
+    default boolean coversUncommitted() {
+        return isHeld();
+    }
+
+    /**
      * Returns true if the lease has been expired for longer than a renewal takes after a short pause. The node should
      * then send its clients to other nodes.
      */

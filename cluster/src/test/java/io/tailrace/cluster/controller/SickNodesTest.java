@@ -111,6 +111,19 @@ class SickNodesTest {
         assertThat(demotion(3)).isEmpty();
     }
 
+    @Test
+    void movesALeadershipOnlyAfterTheNodeHasSeenItsDemotion() {
+        harness.place(1, 3, 2, 1);
+        health.putAll(Map.of(2, new NodeHealth(2, List.of(3)), 3, new NodeHealth(2, List.of(2))));
+        pass(2_000);
+        tick();
+        assertThat(demotion(3)).isPresent();
+        assertThat(harness.partition().leader()).isEqualTo(3);
+
+        pass(2_000);
+        assertThat(harness.partition().leader()).isEqualTo(2);
+    }
+
     @ParameterizedTest
     @CsvSource({"3, 3, 2", "1, 2, 2", "1, 1, 3"})
     void keepsASlowReplicaInSyncIfThePartitionNeedsIt(int minInSync, int replicas, int leader) {

@@ -21,7 +21,6 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.NodeHealth;
 import io.tailrace.cluster.metadata.QuorumView;
 import io.tailrace.protocol.time.SteadyClock;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -80,11 +79,11 @@ public final class FailureDetector implements Lease {
     private boolean isStopped;
     private List<Integer> voters = List.of();
     private List<Integer> unreachable = List.of();
-    private Optional<Demotion> demotion = Optional.empty();
 
     private volatile long expiresMs = LeaseHolder.NEVER;
     private volatile int roundsWithoutLease;
     private volatile boolean isWithdrawn;
+    private volatile Optional<Demotion> demotion = Optional.empty();
 
     /** @param heartbeatMs the interval of heartbeats; an operator who raises it also gets a more patient detector */
     FailureDetector(
@@ -118,15 +117,16 @@ public final class FailureDetector implements Lease {
 
     /** Begins to send pings, as soon as the cluster has a second node. A single node never wakes for them. */
     void start(Heartbeat beating) {
-        Context context = controller.context();
-        context.runOnContext(any -> {
+        controller.context().runOnContext(any -> {
             heartbeat = beating;
-            startTimer();
+            // The listener runs on this context, so no heartbeat reports an image that it has not handled.
+            images.onChange(this::onImage);
+            onImage(images.image());
         });
-        images.onChange(image -> context.runOnContext(any -> startTimer()));
     }
 
-    private void startTimer() {
+    private void onImage(ClusterImage image) {
+        checkDemotion(image);
         if (timerId == null && !isStopped && !isAlone()) {
             timerId = Metronome.setPeriodic(vertx, Ping.INTERVAL_MS, this::tick);
             pingAll();
@@ -156,6 +156,11 @@ public final class FailureDetector implements Lease {
     }
 
     @Override
+    public boolean coversUncommitted() {
+        return demotion.isEmpty() && isHeld();
+    }
+
+    @Override
     public boolean isLost() {
         return (isWithdrawn || roundsWithoutLease >= LOST_ROUNDS) && !isHeld();
     }
@@ -175,9 +180,8 @@ public final class FailureDetector implements Lease {
             return Optional.of(
                     "this node has no lease, because it cannot reach the controller and a majority of the voters; its metadata may be outdated");
         }
-        return Demotion.of(nodeId, images.image())
-                .map(it -> "this node is demoted, because " + it.description()
-                        + (it == Demotion.SLOW_DISK ? " (" + sources.disks().suspect() + ")" : ""));
+        return demotion.map(it -> "this node is demoted, because " + it.description()
+                + (it == Demotion.SLOW_DISK ? " (" + sources.disks().suspect() + ")" : ""));
     }
 
     /** Returns the report for the next heartbeat. */
@@ -221,7 +225,6 @@ public final class FailureDetector implements Lease {
         grants.retain(images.image().brokers().keySet(), runningMs);
         checkDisks(nowMs, runningMs);
         checkLease();
-        checkDemotion();
         logFailovers();
         pingAll();
         List<Integer> silent = schedule.unreachable(runningMs);
@@ -276,10 +279,11 @@ public final class FailureDetector implements Lease {
         }
     }
 
-    private void checkDemotion() {
-        Optional<Demotion> now = Demotion.of(nodeId, images.image());
+    private void checkDemotion(ClusterImage image) {
+        Optional<Demotion> now = Demotion.of(nodeId, image);
         if (!now.equals(demotion)) {
             demotion = now;
+            controller.context().runOnContext(any -> beatNow()); // the controller waits for it
             now.ifPresentOrElse(
                     it -> LOG.warn(
                             "node={} is demoted, because {}; a sync in {} takes {} ms, unreachable nodes: {}",

@@ -152,7 +152,7 @@ final class LeaderHost {
     }
 
     private void updateLease(HostedPartition partition, long nowMs) {
-        boolean isHeld = lease.isHeld();
+        boolean isHeld = lease.coversUncommitted();
         if (isHeld != partition.leader().hasLease()) {
             apply(partition, new LeaderEvent.LeaseChanged<>(isHeld), nowMs);
         }
@@ -379,7 +379,7 @@ final class LeaderHost {
                             ticket.partition,
                             isLost
                                     ? new LeaderEvent.Abandoned<>(ticket)
-                                    : new LeaderEvent.LeaseChanged<>(lease.isHeld()),
+                                    : new LeaderEvent.LeaseChanged<>(lease.coversUncommitted()),
                             nowMs);
                 }
             }
