@@ -127,6 +127,7 @@ public final class FailureDetector implements Lease {
 
     private void onImage(ClusterImage image) {
         checkDemotion(image);
+        logFailovers(image);
         if (timerId == null && !isStopped && !isAlone()) {
             timerId = Metronome.setPeriodic(vertx, Ping.INTERVAL_MS, this::tick);
             pingAll();
@@ -225,7 +226,6 @@ public final class FailureDetector implements Lease {
         grants.retain(images.image().brokers().keySet(), runningMs);
         checkDisks(nowMs, runningMs);
         checkLease();
-        logFailovers();
         pingAll();
         List<Integer> silent = schedule.unreachable(runningMs);
         if (!silent.equals(unreachable) || holder.needsHeartbeat(nowMs)) {
@@ -297,11 +297,10 @@ public final class FailureDetector implements Lease {
     }
 
     /** Every node logs these, because the controller's own log may be on the machine that has failed. */
-    private void logFailovers() {
-        ClusterImage image = images.image();
+    private void logFailovers(ClusterImage image) {
         ClusterImage before = loggedImage;
         loggedImage = image;
-        if (before == null || before.version() == image.version()) {
+        if (before == null || isAlone()) {
             return;
         }
         if (image.controllerId() >= 0 && image.controllerId() != before.controllerId()) {
