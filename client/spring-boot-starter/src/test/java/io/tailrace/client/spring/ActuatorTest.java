@@ -110,7 +110,7 @@ final class ActuatorTest extends StarterFixture {
                     : context.getParentObservation() == null
                             ? ""
                             : context.getParentObservation().getContextView().get("path");
-            String path = parent + "/" + context.getContextualName();
+            String path = parent + ">" + context.getContextualName();
             context.put("path", path);
             if (context instanceof SenderContext<?> sent) {
                 write(sent, path);
@@ -150,10 +150,10 @@ final class ActuatorTest extends StarterFixture {
                     until(() -> paths.ended.size() == 4);
                     assertThat(paths.ended)
                             .containsExactlyInAnyOrder(
-                                    "/post",
-                                    "/post/send orders",
-                                    "/post/send orders/process orders",
-                                    "/post/send orders/process orders/send bills");
+                                    ">post",
+                                    ">post>send orders",
+                                    ">post>send orders>process orders",
+                                    ">post>send orders>process orders>send bills");
                 });
     }
 }
