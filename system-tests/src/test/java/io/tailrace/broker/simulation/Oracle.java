@@ -231,7 +231,7 @@ final class Oracle {
         long acknowledged = acknowledgedEnd(name);
         long beganMs = cluster.scheduler.nowMs();
         return end -> require(
-                end >= acknowledged || !Scenario.CHECKS_VIEWS,
+                end >= acknowledged,
                 () -> "STALE_END: " + read + " reports that " + name + " ends at " + end + ", but " + acknowledged
                         + " was acknowledged when it began at " + beganMs + " ms: " + image(name));
     }

@@ -70,7 +70,7 @@ record Plan(
     static final int MAX_NODES = 6;
     static final int SMALL_SEGMENT_BYTES = 4_096;
     static final long RETENTION_MS = 20_000;
-    static final long DELETE_RETENTION_MS = Scenario.CHECKS_VIEWS ? 3_000 : 86_400_000;
+    static final long DELETE_RETENTION_MS = 3_000;
     static final long CLOCK_STEP_MS = 3_600_000;
     static final long DISK_BYTES_PER_SECOND = 4 << 20;
     static final long NETWORK_BYTES_PER_SECOND = 4 << 20;

@@ -10,12 +10,6 @@ import java.util.List;
  */
 public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
 
-    /** Until the broker survives them, only {@code -Dtailrace.outages=true} adds outages to the seeds. */
-    public static final boolean HAS_OUTAGES = Boolean.getBoolean("tailrace.outages");
-
-    /** Until the broker passes them, only {@code -Dtailrace.views=true} adds the checks of ends and views. */
-    public static final boolean CHECKS_VIEWS = Boolean.getBoolean("tailrace.views");
-
     /** The kinds that {@link Outage} runs. Their duration is the time in which the cluster must settle. */
     public static final List<Kind> OUTAGES = List.of(
             Kind.LOST_NODE,
@@ -75,7 +69,7 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
         if (seed % 10 == 0) {
             return new Scenario(Kind.OVERLOAD, seed, 20_000, Mistake.NONE);
         }
-        return seed % 3 == 0 && HAS_OUTAGES
+        return seed % 3 == 0
                 ? outage(OUTAGES.get(Math.floorMod(seed / 3, OUTAGES.size())), seed)
                 : new Scenario(Kind.FAULTS, seed, 30_000, Mistake.NONE);
     }

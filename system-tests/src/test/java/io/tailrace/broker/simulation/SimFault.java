@@ -60,7 +60,6 @@ enum SimFault {
         return switch (this) {
             case FLAKY_STORE, SLOW_STORE, STORE_OUTAGE, EMPTIED_STORE, DAMAGED_OBJECT ->
                 features.contains(Feature.TIERING) || features.contains(Feature.BACKUP);
-            case HANGING_DISK -> Scenario.HAS_OUTAGES;
             default -> true;
         };
     }

@@ -398,9 +398,7 @@ public final class Simulation {
                 List::of);
         if (scheduler.violations().isEmpty()) {
             new ReplicaFiles(cluster).compare(image);
-            if (Scenario.CHECKS_VIEWS) {
-                new CompactedViews(cluster).compare(image);
-            }
+            new CompactedViews(cluster).compare(image);
         }
     }
 

@@ -65,6 +65,21 @@ class SimulationTest {
         assertThat(report.counts()).containsKeys("commits", "offset commits");
     }
 
+    /** Each outage hits the controller once, and another node once. */
+    static Stream<Scenario> outages() {
+        return Scenario.OUTAGES.stream().flatMap(kind -> Stream.of(Scenario.outage(kind, 1), Scenario.outage(kind, 2)));
+    }
+
+    @Tag("cluster")
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("outages")
+    void servesAllClientsWhileOneMachineIsSick(Scenario scenario) {
+        Report report = SIMULATOR.run(scenario, directory);
+
+        assertThat(report.violations()).as(() -> describe(report)).isEmpty();
+        assertThat(report.counts()).containsKey(scenario.kind().name());
+    }
+
     @ParameterizedTest
     @EnumSource(names = {"DAMAGED_TAIL", "LOST_LOGS", "SLOW_PEERS"})
     void aDamagedReplicaThatReturnsLastHandsOverToACompleteOne(Scenario.Kind kind) {
