@@ -2,6 +2,7 @@
 package io.tailrace.broker.simulation;
 
 import io.tailrace.broker.config.BrokerConfig;
+import io.tailrace.broker.controller.CleanShutdown;
 import io.tailrace.broker.simulation.platform.SimProcess;
 import io.tailrace.broker.simulation.platform.TimedDisk;
 import io.vertx.core.Future;
@@ -136,6 +137,15 @@ final class Host {
     void kill() {
         if (isUp()) {
             node.process().exit();
+        }
+    }
+
+    /** Removes the proof that a crashed node has kept its logs. Earlier releases store none. */
+    void forgetBrokerEpoch() {
+        try {
+            CleanShutdown.forget(config.metadata().dir());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -146,7 +146,7 @@ public final class Simulation {
         await("a stop, or a node's joining or leaving, does not end", injector::stop, cluster::defects);
     }
 
-    /** The controller elects the replica that returns last, because it has dropped the others for their crash. */
+    /** The controller elects the replica that returns last, because the others cannot prove that they have kept their logs. */
     private void damageTheLastToReturn(Scenario scenario) {
         scheduler.runFor(scenario.durationMs());
         Host last = cluster.hosts().getLast();
@@ -170,6 +170,7 @@ public final class Simulation {
             if (scenario.kind() == Scenario.Kind.SLOW_PEERS) {
                 peer.stayFencedFor(7_000);
             }
+            peer.forgetBrokerEpoch();
             peer.start();
         }
         scheduler.runFor(4_000);
