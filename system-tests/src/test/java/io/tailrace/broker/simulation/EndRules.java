@@ -39,7 +39,7 @@ record EndRules(SimCluster cluster) {
                             .sum();
                     if (bytes > MAX_SMALL_LOG_BYTES) {
                         defects.add(name + " has " + bytes + " bytes on node " + id);
-                    } else if (name.equals(Plan.EXPIRING) && hasDueSegment(host, bytes)) {
+                    } else if (name.equals(Plan.EXPIRING) && hasDueSegment(host, bytes, topic.partitions().getFirst().leader())) {
                         defects.add(name + " keeps a segment beyond its retention on node " + id);
                     }
                 }
@@ -52,16 +52,26 @@ record EndRules(SimCluster cluster) {
         return defects;
     }
 
-    /** Returns true if the size or the age of the expiring topic allows the deletion of its oldest local segment. */
-    private boolean hasDueSegment(Host host, long logBytes) {
-        List<Path> segments = ReplicaFiles.segments(host, new TopicPartition(Plan.EXPIRING, 0));
+    /**
+     * Returns true if the oldest local segment of the expiring topic is due for deletion. A leader goes by size and age. A
+     * follower has other segment boundaries, and keeps each record that its leader has.
+     */
+    private boolean hasDueSegment(Host host, long logBytes, int leaderId) {
+        TopicPartition partition = new TopicPartition(Plan.EXPIRING, 0);
+        List<Path> segments = ReplicaFiles.segments(host, partition);
         if (segments.isEmpty() || cluster.plan.has(Feature.TIERING)) {
             return false; // a tiered log deletes its segments only after their upload
         }
         MemoryRecords oldest = ReplicaFiles.read(host, segments.getFirst());
         long newestMs = -1;
+        long lastOffset = -1;
         for (RecordBatch batch : oldest.batches()) {
             newestMs = Math.max(newestMs, batch.maxTimestamp());
+            lastOffset = batch.lastOffset();
+        }
+        if (leaderId >= 0 && leaderId != host.id()) {
+            Host leader = cluster.host(leaderId).orElseThrow();
+            return lastOffset >= 0 && ReplicaFiles.batches(leader, partition).floorKey(lastOffset) == null;
         }
         return logBytes - oldest.sizeInBytes() >= Plan.SMALL_SEGMENT_BYTES
                 || (newestMs >= 0 && newestMs < cluster.scheduler.wallClockMs() - Plan.RETENTION_MS);

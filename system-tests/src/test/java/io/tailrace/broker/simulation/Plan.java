@@ -273,6 +273,9 @@ record Plan(
         settings.put("group.consumer.heartbeat.interval.ms", "1000");
         settings.put("group.consumer.min.heartbeat.interval.ms", "1000");
         settings.put("group.share.delivery.count.limit", "10");
+        if (scenario.kind() == Scenario.Kind.OVERLOAD) {
+            settings.put("node.demotion.enable", "false"); // back-pressure alone must keep the slow node in sync
+        }
         if (has(Feature.RACKS)) {
             settings.put("broker.rack", "rack-" + rackOf(nodeId));
         }
