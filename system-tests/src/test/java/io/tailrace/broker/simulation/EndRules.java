@@ -39,7 +39,9 @@ record EndRules(SimCluster cluster) {
                             .sum();
                     if (bytes > MAX_SMALL_LOG_BYTES) {
                         defects.add(name + " has " + bytes + " bytes on node " + id);
-                    } else if (name.equals(Plan.EXPIRING) && hasDueSegment(host, bytes, topic.partitions().getFirst().leader())) {
+                    } else if (name.equals(Plan.EXPIRING)
+                            && hasDueSegment(
+                                    host, bytes, topic.partitions().getFirst().leader())) {
                         defects.add(name + " keeps a segment beyond its retention on node " + id);
                     }
                 }
