@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.ClusterProcesses;
-import io.tailrace.broker.node.Site.Layout;
+import io.tailrace.broker.node.NodeSetup.Layout;
 import io.tailrace.broker.node.Slip.Copies;
 import io.tailrace.support.FreePorts;
 import java.io.IOException;
@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.QuorumInfo;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +47,7 @@ final class ClusterSlipsIT {
     private static final String LIST = "controller.quorum.bootstrap.servers";
     private static final int[] ALL = {1, 2, 3};
 
-    private final List<Site> sites = new ArrayList<>();
+    private final List<NodeSetup> sites = new ArrayList<>();
     private final List<Copies> copies = new ArrayList<>();
     private ClusterProcesses cluster;
     private Ledger ledger;
@@ -59,18 +60,18 @@ final class ClusterSlipsIT {
         for (int node : ALL) {
             Map<String, String> config = cluster.config(node);
             config.putAll(Map.of("min.insync.replicas", "2", "offsets.topic.num.partitions", "1"));
-            sites.add(new Site(root.resolve("node" + node), LAYOUT, config));
+            sites.add(new NodeSetup(root.resolve("node" + node), LAYOUT, config));
         }
         start(ALL);
         ledger = new Ledger(cluster.bootstrap(), 3);
         writeAndCheck();
         stop(ALL);
         List<Path> lastWeek = new ArrayList<>();
-        for (Site site : sites) {
+        for (NodeSetup site : sites) {
             lastWeek.add(site.snapshot("last week"));
         }
         for (int node : ALL) {
-            Site foreign = new Site(root.resolve("foreign" + node), LAYOUT, Map.of("node.id", "" + node));
+            NodeSetup foreign = new NodeSetup(root.resolve("foreign" + node), LAYOUT, Map.of("node.id", "" + node));
             BrokerFixture.start(foreign.dir("a"), foreign.settings()).close();
             copies.add(new Copies(lastWeek.get(node - 1), lastWeek.get(node % 3), foreign.dir("")));
         }
@@ -180,8 +181,8 @@ final class ClusterSlipsIT {
         }
     }
 
-    private static void loseMetadata(Site site, Copies unused) throws IOException {
-        Site.delete(site.dir("m"));
+    private static void loseMetadata(NodeSetup site, Copies unused) throws IOException {
+        NodeSetup.delete(site.dir("m"));
         Files.createFile(Files.createDirectories(site.dir("m")).resolve("begin-empty"));
     }
 
@@ -219,9 +220,9 @@ final class ClusterSlipsIT {
             Map<String, String> copied =
                     Map.of("node.id", "3", LIST, cluster.config(3).get(LIST));
             for (int twin : List.of(1, 2)) {
-                Site site = new Site(root.resolve("twin" + twin), LAYOUT, copied);
+                NodeSetup site = new NodeSetup(root.resolve("twin" + twin), LAYOUT, copied);
                 if (twin == 2) {
-                    Site.copy(copies.get(2).lastWeek(), site.dir(""));
+                    NodeSetup.copy(copies.get(2).lastWeek(), site.dir(""));
                 }
                 twins.start(twin, site.settings());
                 twins.eventually(() -> assertThat(twins.isRunning(twin)).isFalse());
@@ -232,6 +233,40 @@ final class ClusterSlipsIT {
         }
         assertThat(voterDirectories()).isEqualTo(voters);
         writeAndCheck();
+    }
+
+    @Test
+    void aNodeDeletesTheLogOfATopicThatWasCreatedAgainWhileItWasDown() throws Exception {
+        NodeSetup site = sites.get(2);
+        try (Admin admin = cluster.admin(1, 2)) {
+            admin.createTopics(List.of(new NewTopic("again", 1, (short) 3)))
+                    .all()
+                    .get();
+            cluster.eventually(() -> assertThat(logsOf("again", site)).containsExactly("again-0"));
+            stop(3);
+            admin.deleteTopics(List.of("again")).all().get();
+            admin.createTopics(List.of(new NewTopic("again", Map.of(0, List.of(1, 2, 3)))))
+                    .all()
+                    .get();
+            start(3);
+            awaitInSync();
+            cluster.eventually(() -> {
+                assertThat(ClusterProcesses.describe(admin, "again")
+                                .partitions()
+                                .getFirst()
+                                .isr())
+                        .hasSize(3);
+                assertThat(logsOf("again", site)).contains("again-0").noneMatch(it -> it.endsWith("-stray"));
+            });
+        }
+    }
+
+    private static List<String> logsOf(String topic, NodeSetup site) throws IOException {
+        try (Stream<Path> files = Files.walk(site.dir(""), 2)) {
+            return files.map(it -> it.getFileName().toString())
+                    .filter(it -> it.startsWith(topic))
+                    .toList();
+        }
     }
 
     private List<Uuid> voterDirectories() throws Exception {

@@ -75,7 +75,7 @@ final class RecoveryIT {
             cluster.kill(node);
         }
         for (int node : nodes) {
-            Site.delete(cluster.data(node));
+            NodeSetup.delete(cluster.data(node));
         }
     }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.Broker;
 import io.tailrace.broker.config.BrokerConfig;
-import io.tailrace.broker.node.Site.Layout;
+import io.tailrace.broker.node.NodeSetup.Layout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,7 +20,7 @@ import java.util.Map;
 record Slip(String name, String refusal, Mistake mistake) {
 
     interface Mistake {
-        void make(Site site, Copies copies) throws IOException;
+        void make(NodeSetup site, Copies copies) throws IOException;
     }
 
     /** Directories that can end up in the place of a node's own. */
@@ -71,13 +71,13 @@ record Slip(String name, String refusal, Mistake mistake) {
         return new Slip(key + "=" + names, refusal, (site, copies) -> site.set(key, site.paths(names)));
     }
 
-    static void replaceAll(Site site, Path source) throws IOException {
+    static void replaceAll(NodeSetup site, Path source) throws IOException {
         for (String dir : site.layout.all()) {
             site.replace(dir, source);
         }
     }
 
-    static void unmountAll(Site site) throws IOException {
+    static void unmountAll(NodeSetup site) throws IOException {
         for (String dir : site.layout.all()) {
             site.unmount(dir);
         }
@@ -88,7 +88,7 @@ record Slip(String name, String refusal, Mistake mistake) {
     }
 
     /** Makes the mistake, asserts that the node names it and changes no file, and undoes it. */
-    void assertRefused(Site site, Copies copies) throws IOException {
+    void assertRefused(NodeSetup site, Copies copies) throws IOException {
         mistake.make(site, copies);
         Map<Path, Integer> before = site.contents();
         assertThat(Broker.start(BrokerConfig.of(site.config())).cause())

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.tailrace.broker.BrokerFixture;
-import io.tailrace.broker.node.Site.Layout;
+import io.tailrace.broker.node.NodeSetup.Layout;
 import io.tailrace.broker.node.Slip.Copies;
 import io.tailrace.support.FreePorts;
 import java.io.IOException;
@@ -28,7 +28,7 @@ final class SlipsIT {
     @TempDir
     Path root;
 
-    private Site site;
+    private NodeSetup site;
     private Ledger ledger;
     private Copies copies;
 
@@ -36,8 +36,8 @@ final class SlipsIT {
         return List.of(Layout.ONE_DISK, Layout.TWO_DISKS, Layout.THREE_DISKS);
     }
 
-    private Site site(String name, Layout layout, int nodeId, String clusterId) {
-        return new Site(
+    private NodeSetup site(String name, Layout layout, int nodeId, String clusterId) {
+        return new NodeSetup(
                 root.resolve(name),
                 layout,
                 Map.of(
@@ -51,11 +51,11 @@ final class SlipsIT {
                         "PLAINTEXT://127.0.0.1:" + FreePorts.one()));
     }
 
-    private static BrokerFixture start(Site site) {
+    private static BrokerFixture start(NodeSetup site) {
         return BrokerFixture.start(site.dir("a"), site.settings());
     }
 
-    private static Path dataOf(Site other) {
+    private static Path dataOf(NodeSetup other) {
         start(other).close();
         return other.dir("");
     }
@@ -134,7 +134,7 @@ final class SlipsIT {
     @Test
     void aMetadataLogThatWasCopiedToItsNewPlaceWinsOverTheOldOne() throws Exception {
         prepare(Layout.ONE_DISK);
-        Site.copy(site.dir("a/__cluster_metadata"), site.dir("m/__cluster_metadata"));
+        NodeSetup.copy(site.dir("a/__cluster_metadata"), site.dir("m/__cluster_metadata"));
         site.set("metadata.log.dir", site.paths("m"));
         writeAndCheck();
         site.undo();
@@ -146,7 +146,7 @@ final class SlipsIT {
         prepare(Layout.ONE_DISK);
         site.set("log.dirs", site.paths("a,b"));
         start(site).close();
-        Site.delete(site.dir("b"));
+        NodeSetup.delete(site.dir("b"));
         site.undo();
         writeAndCheck();
     }
@@ -155,7 +155,7 @@ final class SlipsIT {
     void aNodeDoesNotChooseBetweenTwoLogsOfAPartition() throws Exception {
         prepare(Layout.TWO_DISKS);
         boolean isInA = Files.exists(site.dir("a/ledger-0"));
-        Site.copy(site.dir(isInA ? "a/ledger-0" : "b/ledger-0"), site.dir(isInA ? "b/ledger-0" : "a/ledger-0"));
+        NodeSetup.copy(site.dir(isInA ? "a/ledger-0" : "b/ledger-0"), site.dir(isInA ? "b/ledger-0" : "a/ledger-0"));
         assertRefused("one partition has two logs");
     }
 

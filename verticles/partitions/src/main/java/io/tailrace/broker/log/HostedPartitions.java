@@ -414,6 +414,11 @@ final class HostedPartitions {
         switch (effect) {
             case RoleEffect.Open it -> open(it, nowMs);
             case RoleEffect.Delete it -> delete(it);
+            // The shard has not seen the images that the node replayed at its start.
+            case RoleEffect.SetAside it
+            when metadata.wasDeletedAtStart(
+                    it.partition().topicId(), it.partition().topic()) ->
+                delete(new RoleEffect.Delete(it.partition(), RoleEffect.Reason.TOPIC_DELETED));
             case RoleEffect.SetAside it -> {
                 TopicPartition name = it.partition().topicPartition();
                 LOG.warn(

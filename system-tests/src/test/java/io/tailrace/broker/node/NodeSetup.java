@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The configuration and the directories of one node, which a {@link Slip} changes until {@link #undo}. */
-final class Site {
+final class NodeSetup {
 
     /** The names of the directories, with commas. The metadata log has none of its own if that name is empty. */
     record Layout(String logDirs, String metadataDir) {
@@ -34,7 +34,7 @@ final class Site {
     private final Map<String, String> changes = new HashMap<>();
     private final List<String> replaced = new ArrayList<>();
 
-    Site(Path root, Layout layout, Map<String, String> config) {
+    NodeSetup(Path root, Layout layout, Map<String, String> config) {
         this.root = root;
         this.layout = layout;
         this.original = new HashMap<>(config);
