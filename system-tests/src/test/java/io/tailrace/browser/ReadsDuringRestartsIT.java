@@ -96,6 +96,8 @@ final class ReadsDuringRestartsIT {
                 for (int restart = 0; restart < RESTARTS; restart++) {
                     restart(nodes, restart);
                     write(nodes);
+                    assertThat(problems).isEmpty();
+                    System.out.println("complete reads after " + (restart + 1) + " restarts: " + completeReads);
                 }
                 Map<String, Integer> before = Map.copyOf(completeReads);
                 nodes.eventually(Duration.ofMinutes(3), () -> assertThat(completeReads)
@@ -108,7 +110,6 @@ final class ReadsDuringRestartsIT {
                 }
             }
         }
-        System.out.println("complete reads during " + RESTARTS + " restarts: " + completeReads);
         assertThat(problems).isEmpty();
     }
 
