@@ -8,13 +8,11 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** One machine dies, hangs, slows down or is cut off. Needs root. {@code bin/chaos sick} runs all faults. */
 @ResourceLock(RootSite.NETWORK)
 @Tag("cluster")
-@EnabledIfSystemProperty(named = "tailrace.chaos.faults", matches = ".+")
 class SickNodeIT {
 
     @Test

@@ -28,7 +28,7 @@ record SickOptions(
         String targets = faults == null ? CONTROLLER : choice("targets", "both", CONTROLLER, "other");
         return new SickOptions(
                 Integer.parseInt(choice("nodes", "3", "5")),
-                Sickness.parse(faults == null ? "hung-disk,cut-off,power-cut-all" : faults),
+                Sickness.parse(faults == null ? "hung-disk,power-cut-all" : faults),
                 targets.equals("both") ? List.of(CONTROLLER, "other") : List.of(targets),
                 choice("clients", "short", "default").equals("default"),
                 System.getProperty("tailrace.chaos.earlier", ""),
