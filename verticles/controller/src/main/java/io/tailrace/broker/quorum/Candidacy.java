@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
 record Candidacy(RaftServer server, Voters voters) {
 
     /**
-     * The delay between two candidates. An election takes a few tens of milliseconds, so the previous one has failed by
-     * then.
+     * The delay between two candidates. An election takes a few tens of milliseconds, but several hundred on a busy
+     * machine. A split vote costs a whole election timeout, which is far more than this wait.
      */
-    private static final long TURN_MS = 150;
+    private static final long TURN_MS = 500;
 
     /** Sends a vote request to another voter. Blocking. */
     @FunctionalInterface

@@ -25,7 +25,7 @@ final class LostLeader {
     private static final Logger LOG = LoggerFactory.getLogger(LostLeader.class);
 
     /** The timeout for other voters to report the length of their logs. */
-    private static final long ASK_MS = 200;
+    private static final long ASK_MS = 500;
 
     private final RaftServer server;
     private final Candidacy candidacy;
