@@ -29,7 +29,7 @@ class DeletedFoldersIT {
         try (Minio minio = Minio.start(dir.resolve("minio"))) {
             minio.createBucket("bucket");
             minio.enableVersions("bucket");
-            for (String key : List.of(backup + "/points/a", tiered + "/marker")) {
+            for (String key : List.of(String.join("/", backup, "points", "a"), String.join("/", tiered, "marker"))) {
                 minio.put("bucket", key, new byte[1]);
                 minio.delete("bucket", key);
             }
