@@ -92,6 +92,9 @@ external:
   nodePort: 30000
   annotations: {}
   loadBalancerSourceRanges: []
+  # The externalTrafficPolicy of these services: Local or Cluster. By default it is Local, which keeps the clients' addresses,
+  # except for a service that only bootstraps and for a shared NodePort.
+  trafficPolicy: ""
 
 # Lets "kubectl port-forward" to one pod reach all nodes. Clients bootstrap from localhost:9100, and node N has the port 9100 + N.
 portForward: { enabled: false, maxNodes: 10 }
@@ -104,7 +107,7 @@ networkPolicy: { enabled: true, ingress: [] }
 # Resources for the Prometheus Operator.
 prometheus:
   podMonitor: false
-  # The alerts of conf/prometheus-alerts.yml. They cover all releases, so enable them in one.
+  # The alerts of conf/prometheus-alerts.yml. They cover all releases, and name each by the label tailrace_cluster, so enable them in one.
   rules: false
   # The labels by which your Prometheus selects both
   labels: {}
