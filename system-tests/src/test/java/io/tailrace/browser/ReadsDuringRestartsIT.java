@@ -55,7 +55,7 @@ final class ReadsDuringRestartsIT {
             """
             const done = arguments[arguments.length - 1];
             import('/client.js').then(async ({ connect }) => {
-              const connection = connect(location.origin);
+              const connection = connect();
               const live = new Set();
               let count = 0;
               const finish = (result) => { done(result); connection.close(); };
