@@ -54,7 +54,7 @@ class KafkaKeysComparisonTest {
             "listeners", "OUTSIDE://localhost:9092",
             "listener.security.protocol.map", "OUTSIDE:SASL_PLAINTEXT",
             "sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,OAUTHBEARER",
-            "sasl.oauthbearer.jwks.endpoint.url", "file:/keys.json",
+            "sasl.oauthbearer.jwks.endpoint.url", "https://login.example.org/keys",
             "sasl.oauthbearer.expected.issuer", "issuer",
             "sasl.oauthbearer.expected.audience", "kafka");
 
