@@ -432,6 +432,10 @@ final class HostedPartitions {
                     throw new IllegalStateException("not open: " + it);
                 }
                 changeRole(hosted, () -> perform(it, hosted, nowMs), nowMs);
+                if (!(it instanceof RoleEffect.Update)) {
+                    // A read that waited for this log can be answered only now that the replica has its role.
+                    Optional.ofNullable(awaitingLog.remove(hosted.key())).ifPresent(reads::wake);
+                }
             }
         }
     }
@@ -539,7 +543,6 @@ final class HostedPartitions {
         hosted.remote(remoteLog(key));
         byKey.put(key, hosted);
         runner.feed(new RoleEvent.Opened(partition), nowMs);
-        Optional.ofNullable(awaitingLog.remove(key)).ifPresent(reads::wake);
     }
 
     private void lead(HostedPartition hosted, ReplicaSet replicas, long nowMs) {
