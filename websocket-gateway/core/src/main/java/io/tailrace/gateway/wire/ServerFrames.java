@@ -33,22 +33,7 @@ public final class ServerFrames {
 
     private static JsonObject json(ServerFrame frame) {
         return switch (frame) {
-            case ServerFrame.Welcome it -> {
-                JsonObject welcome = type("welcome")
-                        .put("connection", it.connection())
-                        .put("node", it.node())
-                        .put("limits", limits(it.limits()));
-                it.resumed().ifPresent(resumed -> welcome.put("resumed", resumed));
-                it.expiresMs().ifPresent(expires -> welcome.put("expires", expires)
-                        .put("expiresInMs", Math.max(0, expires - System.currentTimeMillis())));
-                if (!it.nodes().isEmpty()) {
-                    welcome.put("nodes", new JsonArray(it.nodes()));
-                }
-                if (!it.liveNodes().isEmpty()) {
-                    welcome.put("liveNodes", new JsonArray(it.liveNodes()));
-                }
-                yield welcome.put("features", new JsonArray(it.features()));
-            }
+            case ServerFrame.Welcome it -> welcome(it);
             case ServerFrame.Advanced it ->
                 type("position").put("id", it.id()).put("positions", positions(it.tokens()));
             case ServerFrame.Subscribed it -> {
@@ -115,6 +100,23 @@ public final class ServerFrames {
             case ServerFrame.Pong it -> type("pong");
             case ServerFrame.Drain it -> type("drain").put("afterMs", it.afterMs());
         };
+    }
+
+    private static JsonObject welcome(ServerFrame.Welcome it) {
+        JsonObject welcome = type("welcome")
+                .put("connection", it.connection())
+                .put("node", it.node())
+                .put("limits", limits(it.limits()));
+        it.resumed().ifPresent(resumed -> welcome.put("resumed", resumed));
+        it.expiresMs().ifPresent(expires -> welcome.put("expires", expires)
+                .put("expiresInMs", Math.max(0, expires - System.currentTimeMillis())));
+        if (!it.nodes().isEmpty()) {
+            welcome.put("nodes", new JsonArray(it.nodes()));
+        }
+        if (!it.liveNodes().isEmpty()) {
+            welcome.put("liveNodes", new JsonArray(it.liveNodes()));
+        }
+        return welcome.put("features", new JsonArray(it.features()));
     }
 
     private static JsonObject positions(Map<Integer, ServerFrame.Token> tokens) {
