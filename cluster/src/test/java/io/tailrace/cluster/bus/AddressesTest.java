@@ -21,6 +21,7 @@ class AddressesTest {
                         Addresses.streams(12),
                         Addresses.tiering(12),
                         Addresses.store(12),
+                        Addresses.ping(12),
                         Addresses.replicas(12)))
                 .containsExactlyInAnyOrderElementsOf(Addresses.clustered(12))
                 .allSatisfy(address -> assertThat(Addresses.nodeOf(address)).hasValue(12));

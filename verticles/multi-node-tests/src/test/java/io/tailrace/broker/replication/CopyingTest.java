@@ -116,7 +116,8 @@ class CopyingTest {
         nodes.get(1).hasLease(false);
 
         assertThat(nodes.get(1).fetched(key, 11)).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
-        assertThat(nodes.get(1).fetched(key, 10)).isEqualTo(Errors.NONE);
+        assertThat(nodes.get(1).fetched(key, 10)).isEqualTo(Errors.OFFSET_NOT_AVAILABLE);
+        assertThat(nodes.get(1).fetched(key, 9)).isEqualTo(Errors.NONE);
         assertThat(nodes.get(1).fetched(key, -2)).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
     }
 

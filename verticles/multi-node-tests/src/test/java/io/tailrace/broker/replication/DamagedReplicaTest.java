@@ -67,12 +67,14 @@ class DamagedReplicaTest {
     void aRisingHighWatermarkWakesAReadOfRecordsFromBeforeTheRestart() {
         fill(2);
         crash(2);
+        TestNode.await(nodes.get(1).send(key, 10)); // stays uncommitted
         crash(1);
         long unused = controller.register(2, new Uuid(2, 2)); // after its crash, node 2 is not eligible
         start(1, "1");
         until(() -> nodes.get(1).fetched(key, 0) == Errors.NONE);
-        Future<Read.Reply> parked = nodes.get(1).poll(key, 600_000);
-        assertThat(nodes.get(1).consumed(key)).isEmpty();
+        Future<Read.Reply> parked = nodes.get(1).poll(key, 3, 600_000);
+        assertThat(nodes.get(1).fetched(key, 3)).isEqualTo(Errors.OFFSET_NOT_AVAILABLE);
+        assertThat(parked.isComplete()).isFalse();
 
         start(2, "2");
 
@@ -235,6 +237,7 @@ class DamagedReplicaTest {
         fill(2);
         Path segment = segment(1);
         crash(2);
+        TestNode.await(nodes.get(1).send(key, 10)); // stays uncommitted
         crash(1);
         long unused = controller.register(2, new Uuid(2, 2)); // after its crash, node 2 is not eligible
         flip(segment, Files.size(segment) / 3 * 2 + 9, 1);

@@ -306,8 +306,12 @@ final class TestNode implements AutoCloseable {
 
     /** Waits for the first record of a partition. */
     Future<Read.Reply> poll(PartitionKey partition, long timeoutMs) {
+        return poll(partition, 0, timeoutMs);
+    }
+
+    Future<Read.Reply> poll(PartitionKey partition, long offset, long timeoutMs) {
         long deadlineMs = SteadyClock.nowMs() + timeoutMs;
-        return bus.ask(bus.shardOf(partition), read(partition, 0, false, deadlineMs));
+        return bus.ask(bus.shardOf(partition), read(partition, offset, false, deadlineMs));
     }
 
     private static Read read(PartitionKey partition, long offset, boolean fromAnyReplica, long deadlineMs) {
