@@ -29,6 +29,8 @@
   <logger name="com.hazelcast.spi.impl.eventservice.impl.operations.RegistrationOperation" level="ERROR"/>
   <!-- It warns that it is switched off, which it is. -->
   <logger name="com.hazelcast.spi.impl.operationexecutor.slowoperationdetector" level="ERROR"/>
+  <!-- It logs a stack trace for each ping to a node that is down. FailureDetector names that node once. -->
+  <logger name="io.vertx.core.eventbus.impl.clustered.ClusteredEventBus" level="ERROR"/>
   <logger name="io.netty" level="WARN"/>
   <!-- That a machine has no network card, or names no DNS server. Both will do. -->
   <logger name="io.netty.util.internal.MacAddressUtil" level="ERROR"/>

@@ -229,6 +229,12 @@ public final class FailureDetector implements Lease {
         pingAll();
         List<Integer> silent = schedule.unreachable(runningMs);
         if (!silent.equals(unreachable) || holder.needsHeartbeat(nowMs)) {
+            // The term is 0 beside an earlier release, which answers no pings.
+            silent.stream()
+                    .filter(node ->
+                            !unreachable.contains(node) && holder.heartbeat().term() > 0)
+                    .forEach(node -> LOG.warn(
+                            "node {} does not answer pings on the event bus, the third of its cluster ports", node));
             unreachable = silent;
             beatNow();
         }
