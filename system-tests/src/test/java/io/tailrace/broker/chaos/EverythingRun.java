@@ -322,13 +322,16 @@ final class EverythingRun {
             int code = Commands.run(out, out, words.toArray(String[]::new));
             String output = printed.toString(UTF_8);
             Matcher next = Pattern.compile("(?m)^  tailrace restore (.*)$").matcher(output);
-            if (code != 0 || !next.find()) {
+            boolean namesNextStep = node == 1 ? next.find() : output.contains("is restored, start them");
+            if (code != 0 || !namesNextStep) {
                 throw new IllegalStateException("the restore of node " + node + " exited with " + code + ": " + output);
             }
             referee.say(output.lines()
                     .filter(it -> it.matches("(Restored|Warning).*"))
                     .collect(Collectors.joining(" ")));
-            choice = List.of(next.group(1).split(" "));
+            if (node == 1) {
+                choice = List.of(next.group(1).split(" "));
+            }
         }
         restored.startFounders();
         new ClusterStatus(restored).awaitWhole();

@@ -488,9 +488,10 @@ final class SharedAddressIT {
     @Test
     void aClientAtAWrongNodeGetsALogLineWithTheRemedy() throws Exception {
         Socket check = socket("127.0.0.51", FIRST_PORT);
-        check.getOutputStream().write(HexFormat.of().parseHex("0d0a0d0a000d0a515549540a20000000"));
+        RawClient balancer = raw(check);
+        balancer.send(HexFormat.of().parseHex("0d0a0d0a000d0a515549540a20000000"));
         check.shutdownOutput();
-        assertThat(raw(check).isHungUpOn()).isTrue();
+        assertThat(balancer.isHungUpOn()).isTrue();
         assertThat(LINES).as("after a health check").noneMatch(it -> it.contains("it asks for node 0"));
 
         assertTurnedAwayAt(FIRST_PORT);
