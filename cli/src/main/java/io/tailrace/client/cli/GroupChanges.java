@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.cli;
 
+import io.tailrace.client.cli.wire.Retry;
 import io.tailrace.client.cli.text.Moment;
 import io.tailrace.client.cli.text.Table;
 import io.tailrace.client.cli.wire.Cluster;
@@ -60,12 +61,7 @@ final class GroupChanges {
         String to = call.value("--to")
                 .orElseThrow(() -> new MisuseException("reset to where? --to earliest, --to 2h, --to -100"));
         try (Cluster cluster = Server.cluster(call)) {
-            int node = cluster.coordinator(group);
-            if (Groups.isShared(cluster, node, group)) {
-                throw Groups.missing(cluster, group);
-            }
-            Map<TopicPartition, Long> committed =
-                    Groups.committed(cluster, node, List.of(group)).getOrDefault(group, Map.of());
+            Map<TopicPartition, Long> committed = Retry.atCoordinators(() -> committed(cluster, group));
             List<TopicPartition> partitions =
                     call.has("--topic") ? partitions(cluster, call.all("--topic")) : List.copyOf(committed.keySet());
             if (partitions.isEmpty()) {
@@ -79,7 +75,7 @@ final class GroupChanges {
             next.forEach((partition, offset) ->
                     table.row(partition.topic(), partition.partition(), committed.get(partition), offset));
             if (call.has("--yes")) {
-                commit(cluster, node, group, next, Map.of());
+                commit(cluster, group, next, Map.of());
             }
             CommandOutput.print(call, table);
             if (!call.has("--yes")) {
@@ -89,6 +85,14 @@ final class GroupChanges {
         }
     }
 
+    private static Map<TopicPartition, Long> committed(Cluster cluster, String group) {
+        int node = cluster.coordinator(group);
+        if (Groups.isShared(cluster, node, group)) {
+            throw Groups.missing(cluster, group);
+        }
+        return Groups.committed(cluster, node, List.of(group)).getOrDefault(group, Map.of());
+    }
+
     /**
      * Commits offsets for a group that has no active members.
      *
@@ -96,7 +100,6 @@ final class GroupChanges {
      */
     static void commit(
             Cluster cluster,
-            int node,
             String group,
             Map<TopicPartition, Long> next,
             Map<TopicPartition, String> metadata) {
@@ -111,7 +114,11 @@ final class GroupChanges {
                                                 metadata.getOrDefault(new TopicPartition(topic, number), ""))
                                         .setCommittedOffset(next.getOrDefault(new TopicPartition(topic, number), 0L)))
                                 .toList())));
-        cluster.node(node, request, new OffsetCommitResponseData()).topics().forEach(topic -> topic.partitions()
+        Retry.atCoordinators(() -> checked(group, cluster.coordinator(group, request, new OffsetCommitResponseData())));
+    }
+
+    private static OffsetCommitResponseData checked(String group, OffsetCommitResponseData response) {
+        response.topics().forEach(topic -> topic.partitions()
                 .forEach(partition -> {
                     if (partition.errorCode() == Errors.UNKNOWN_MEMBER_ID.code()
                             || partition.errorCode() == Errors.STALE_MEMBER_EPOCH.code()) {
@@ -120,6 +127,7 @@ final class GroupChanges {
                     }
                     CommandException.check("group " + group, partition.errorCode(), null);
                 }));
+        return response;
     }
 
     /** Resolves arguments of the form {@code TOPIC} or {@code TOPIC:N} to partitions. */
@@ -150,8 +158,10 @@ final class GroupChanges {
             CommandException first = null;
             for (String group : call.words()) {
                 try {
-                    delete(cluster, group);
-                    CommandOutput.say(call, "deleted group " + group);
+                    Retry.atCoordinators(() -> {
+                        delete(cluster, group);
+                        return CommandOutput.say(call, "deleted group " + group);
+                    });
                 } catch (CommandException error) {
                     first = first == null ? error : first;
                 }
@@ -188,11 +198,14 @@ final class GroupChanges {
                             .setPartitions(numbers.stream()
                                     .map(number -> new OffsetDeleteRequestPartition().setPartitionIndex(number))
                                     .toList())));
-            OffsetDeleteResponseData answer = cluster.coordinator(group, request, new OffsetDeleteResponseData());
-            if (answer.errorCode() == Errors.GROUP_ID_NOT_FOUND.code()) {
-                throw Groups.missing(cluster, group);
-            }
-            CommandException.check("group " + group, answer.errorCode(), null);
+            OffsetDeleteResponseData answer = Retry.atCoordinators(() -> {
+                OffsetDeleteResponseData response = cluster.coordinator(group, request, new OffsetDeleteResponseData());
+                if (response.errorCode() == Errors.GROUP_ID_NOT_FOUND.code()) {
+                    throw Groups.missing(cluster, group);
+                }
+                CommandException.check("group " + group, response.errorCode(), null);
+                return response;
+            });
             answer.topics().forEach(topic -> topic.partitions()
                     .forEach(partition -> CommandException.check(
                             topic.name() + ", partition " + partition.partitionIndex(), partition.errorCode(), null)));

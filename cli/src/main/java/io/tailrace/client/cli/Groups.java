@@ -50,7 +50,7 @@ final class Groups {
 
     private static int list(TypedCommand call) {
         try (Cluster cluster = Server.cluster(call)) {
-            return Retry.afterFailover(() -> list(call, cluster));
+            return Retry.atCoordinators(() -> list(call, cluster));
         }
     }
 
@@ -193,7 +193,7 @@ final class Groups {
 
     private static int show(TypedCommand call) {
         try (Cluster cluster = Server.cluster(call)) {
-            return Retry.afterFailover(() -> show(call, cluster));
+            return Retry.atCoordinators(() -> show(call, cluster));
         }
     }
 

@@ -69,7 +69,7 @@ record ReturningGroup(
 
     void commit(Cluster source) {
         if (!isShare) {
-            GroupChanges.commit(source, source.coordinator(id), id, offsets, metadata);
+            GroupChanges.commit(source, id, offsets, metadata);
             return;
         }
         AlterShareGroupOffsetsRequestData request = new AlterShareGroupOffsetsRequestData().setGroupId(id);

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class CommandException extends RuntimeException {
 
     private final boolean isRetriable;
+    private final Errors error;
 
     public CommandException(String sentence) {
         this(sentence, null, false);
@@ -21,8 +22,13 @@ public final class CommandException extends RuntimeException {
 
     /** @param isRetriable whether a retry may succeed */
     CommandException(String sentence, @Nullable Throwable cause, boolean isRetriable) {
+        this(sentence, cause, isRetriable, Errors.NONE);
+    }
+
+    private CommandException(String sentence, @Nullable Throwable cause, boolean isRetriable, Errors error) {
         super(sentence, cause, false, false);
         this.isRetriable = isRetriable;
+        this.error = error;
     }
 
     /** Returns the exception for an error code, with the broker's message if there is one. */
@@ -34,7 +40,7 @@ public final class CommandException extends RuntimeException {
         return new CommandException(
                 (why.contains(name) ? why : what + ": " + why) + (why.contains("more nodes") ? "" : nextStep(error)),
                 null,
-                error.exception() instanceof RetriableException);
+                error.exception() instanceof RetriableException, error);
     }
 
     /** Throws if {@code code} is an error. */
@@ -57,6 +63,13 @@ public final class CommandException extends RuntimeException {
     /** Returns true if the request's node went silent, and the cluster has fenced it. */
     boolean isNodeFenced() {
         return getCause() instanceof NodeFenced;
+    }
+
+    /** Returns true if a group's coordinator has moved, or cannot serve yet. */
+    boolean isCoordinatorMoving() {
+        return error == Errors.NOT_COORDINATOR
+                || error == Errors.COORDINATOR_LOAD_IN_PROGRESS
+                || error == Errors.COORDINATOR_NOT_AVAILABLE;
     }
 
     /** Returns what the user can do about an error, after a space, or an empty text. */

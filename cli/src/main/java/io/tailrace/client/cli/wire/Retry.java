@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.cli.wire;
 
+import java.util.function.Predicate;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
@@ -24,27 +25,23 @@ public final class Retry {
     }
 
     public static <T> T with(long limitMs, Supplier<T> attempt) {
-        return with(limitMs, true, attempt);
+        return with(limitMs, CommandException::isRetriable, attempt);
     }
 
     /** Like {@link #with(Supplier)}, for attempts that all ask the same node. They end when that node is fenced. */
     public static <T> T onOneNode(Supplier<T> attempt) {
-        return with(TIMEOUT_MS, false, attempt);
+        return with(TIMEOUT_MS, error -> error.isRetriable() && !error.isNodeFenced(), attempt);
     }
 
-    /** Runs work that changes nothing, and runs it once more if a node that it asks is fenced meanwhile. */
-    public static <T> T afterFailover(Supplier<T> work) {
-        try {
-            return work.get();
-        } catch (CommandException error) {
-            if (!error.isNodeFenced()) {
-                throw error;
-            }
-            return work.get();
-        }
+    /**
+     * Runs work that finds the coordinators of groups and asks them. It repeats the work while a coordinator moves, and
+     * after a node that it asks was fenced.
+     */
+    public static <T> T atCoordinators(Supplier<T> work) {
+        return with(TIMEOUT_MS, error -> error.isCoordinatorMoving() || error.isNodeFenced(), work);
     }
 
-    private static <T> T with(long limitMs, boolean followsFailover, Supplier<T> attempt) {
+    private static <T> T with(long limitMs, Predicate<CommandException> isRetriable, Supplier<T> attempt) {
         long limitNs = TimeUnit.MILLISECONDS.toNanos(limitMs);
         long deadlineNs = System.nanoTime() + limitNs;
         boolean hasFailedOver = false;
@@ -52,15 +49,12 @@ public final class Retry {
             try {
                 return attempt.get();
             } catch (CommandException error) {
-                if (error.isNodeFenced() && !followsFailover) {
-                    throw error;
-                }
                 if (error.isNodeFenced() && !hasFailedOver) {
                     // The election begins only now, and the cluster may have taken long to notice the silence.
                     hasFailedOver = true;
                     deadlineNs = System.nanoTime() + limitNs;
                 }
-                if (!error.isRetriable() || System.nanoTime() > deadlineNs) {
+                if (!isRetriable.test(error) || System.nanoTime() > deadlineNs) {
                     throw error;
                 }
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pauseMs));
