@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.cli;
 
-import io.tailrace.client.cli.wire.Retry;
 import io.tailrace.client.cli.text.Moment;
 import io.tailrace.client.cli.text.Table;
 import io.tailrace.client.cli.wire.Cluster;
 import io.tailrace.client.cli.wire.CommandException;
+import io.tailrace.client.cli.wire.Retry;
 import io.tailrace.client.cli.words.MisuseException;
 import io.tailrace.client.cli.words.Option;
 import io.tailrace.client.cli.words.TypedCommand;
@@ -99,10 +99,7 @@ final class GroupChanges {
      * @param metadata the metadata to commit with the offsets, for the partitions that have any
      */
     static void commit(
-            Cluster cluster,
-            String group,
-            Map<TopicPartition, Long> next,
-            Map<TopicPartition, String> metadata) {
+            Cluster cluster, String group, Map<TopicPartition, Long> next, Map<TopicPartition, String> metadata) {
         OffsetCommitRequestData request = new OffsetCommitRequestData().setGroupId(group);
         Offsets.byTopic(next.keySet()).forEach((topic, numbers) -> request.topics()
                 .add(new OffsetCommitRequestTopic()
@@ -118,15 +115,14 @@ final class GroupChanges {
     }
 
     private static OffsetCommitResponseData checked(String group, OffsetCommitResponseData response) {
-        response.topics().forEach(topic -> topic.partitions()
-                .forEach(partition -> {
-                    if (partition.errorCode() == Errors.UNKNOWN_MEMBER_ID.code()
-                            || partition.errorCode() == Errors.STALE_MEMBER_EPOCH.code()) {
-                        throw new CommandException("group " + group
-                                + " has active members, which would ignore the new offsets; stop them first");
-                    }
-                    CommandException.check("group " + group, partition.errorCode(), null);
-                }));
+        response.topics().forEach(topic -> topic.partitions().forEach(partition -> {
+            if (partition.errorCode() == Errors.UNKNOWN_MEMBER_ID.code()
+                    || partition.errorCode() == Errors.STALE_MEMBER_EPOCH.code()) {
+                throw new CommandException(
+                        "group " + group + " has active members, which would ignore the new offsets; stop them first");
+            }
+            CommandException.check("group " + group, partition.errorCode(), null);
+        }));
         return response;
     }
 

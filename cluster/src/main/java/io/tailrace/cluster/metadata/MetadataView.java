@@ -18,6 +18,14 @@ public interface MetadataView {
      */
     void onChange(Consumer<ClusterImage> listener);
 
+    /**
+     * Returns true while this node holds its {@link Lease}. Otherwise the image may be outdated, and a topic that it
+     * lacks may exist.
+     */
+    default boolean isCurrent() {
+        return true;
+    }
+
     /** Returns the progress of replica moves that the controller reported last, or empty if no replica has to move. */
     default Optional<MoveProgress> moves() {
         return Optional.empty();

@@ -373,7 +373,7 @@ final class SecuredCluster implements AutoCloseable {
         }
     }
 
-    /** Creates a topic with three replicas, and waits until its partitions have leaders. */
+    /** Creates a topic with three replicas, and waits until its partitions have leaders and all nodes know it. */
     void createTopic(String name, int partitions, Map<String, String> config) throws InterruptedException {
         referee.await(name + " exists", () -> {
             if (!admin.listTopics().names().get().contains(name)) {
@@ -383,6 +383,13 @@ final class SecuredCluster implements AutoCloseable {
             }
             return describe(name).partitions().stream().allMatch(it -> it.leader() != null) ? "" : "no leader";
         });
+        for (int node : running()) {
+            referee.await(
+                    "node " + node + " knows " + name,
+                    () -> !running().contains(node) || get(node, "/v1/topics").contains('"' + name + '"')
+                            ? ""
+                            : "not yet");
+        }
     }
 
     /** Returns the settings of a tiered topic whose segments leave the nodes as early as possible. */

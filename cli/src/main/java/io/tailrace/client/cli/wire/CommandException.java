@@ -40,7 +40,8 @@ public final class CommandException extends RuntimeException {
         return new CommandException(
                 (why.contains(name) ? why : what + ": " + why) + (why.contains("more nodes") ? "" : nextStep(error)),
                 null,
-                error.exception() instanceof RetriableException, error);
+                error.exception() instanceof RetriableException,
+                error);
     }
 
     /** Throws if {@code code} is an error. */

@@ -111,6 +111,7 @@ public final class ControlPlane {
         this.client = new BusControllerClient(vertx, channel, config.nodeId(), images);
         this.detector = new FailureDetector(vertx, this.config, heartbeatMs, images, log, evidence, verticle);
         images.voters(log::voterIds);
+        images.lease(detector);
     }
 
     /** Opens the metadata log and waits until some node leads it. Fails if the log cannot be opened, or belongs to another cluster. */

@@ -2,6 +2,7 @@
 package io.tailrace.broker.controller;
 
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.LogPosition;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.cluster.metadata.MetadataView;
@@ -29,6 +30,7 @@ public final class MetadataPublisher implements MetadataView {
     private volatile boolean isStarting = true;
     private volatile Optional<MoveProgress> moves = Optional.empty();
     private volatile Supplier<List<Integer>> voters = List::of;
+    private volatile Lease lease = () -> true;
     private volatile Published newest = new Published(LogPosition.START, ClusterImage.empty(""));
 
     @Override
@@ -39,6 +41,15 @@ public final class MetadataPublisher implements MetadataView {
     @Override
     public void onChange(Consumer<ClusterImage> listener) {
         listeners.add(listener);
+    }
+
+    @Override
+    public boolean isCurrent() {
+        return lease.isHeld();
+    }
+
+    void lease(Lease source) {
+        lease = source;
     }
 
     @Override

@@ -35,13 +35,25 @@ public record TopicFinder(MetadataView metadata) {
                     ? reason
                     : error == ErrorCode.NOT_AUTHORIZED ? "not allowed on " + name : "there is no topic " + name;
         }
+
+        private Found withAdvice(String name, String advice) {
+            return error == ErrorCode.UNKNOWN_TOPIC ? new Found(null, error, text(name) + advice) : this;
+        }
     }
 
     public Found find(String name, Visitor visitor, AclOperation operation) {
         if (!visitor.may(operation, name)) {
             return new Found(null, ErrorCode.NOT_AUTHORIZED, null);
         }
-        return new Found(metadata.image().topics().get(name), ErrorCode.UNKNOWN_TOPIC, null);
+        boolean isCurrent = metadata.isCurrent(); // read first: a lease vouches only for later images
+        TopicImage topic = metadata.image().topics().get(name);
+        if (topic == null && !isCurrent) {
+            return new Found(
+                    null,
+                    ErrorCode.UNAVAILABLE,
+                    "this node is not in touch with the cluster, and cannot tell whether there is a topic " + name);
+        }
+        return new Found(topic, ErrorCode.UNKNOWN_TOPIC, null);
     }
 
     /**
@@ -52,12 +64,11 @@ public record TopicFinder(MetadataView metadata) {
      */
     public Future<Found> findOrCreate(String name, Visitor visitor, KafkaApis apis) {
         Found found = find(name, visitor, AclOperation.WRITE);
-        if (found.topic() != null || found.error() != ErrorCode.UNKNOWN_TOPIC || name.isEmpty()) {
+        if (found.topic() != null || found.error() == ErrorCode.NOT_AUTHORIZED || name.isEmpty()) {
             return Future.succeededFuture(found);
         }
         if (visitor.token().isPresent()) {
-            return Future.succeededFuture(new Found(
-                    null, ErrorCode.UNKNOWN_TOPIC, "there is no topic " + name + ", and a token cannot create it"));
+            return Future.succeededFuture(found.withAdvice(name, ", and a token cannot create it"));
         }
         MetadataRequestData request = new MetadataRequestData().setAllowAutoTopicCreation(true);
         request.topics().add(new MetadataRequestTopic().setName(name));
@@ -75,11 +86,8 @@ public record TopicFinder(MetadataView metadata) {
         }
         return switch (error) {
             case NONE, UNKNOWN_TOPIC_OR_PARTITION ->
-                new Found(
-                        null,
-                        ErrorCode.UNKNOWN_TOPIC,
-                        "there is no topic " + name
-                                + ": create it first, as this broker creates none by itself (auto.create.topics.enable)");
+                found.withAdvice(
+                        name, ": create it first, as this broker creates none by itself (auto.create.topics.enable)");
             case TOPIC_AUTHORIZATION_FAILED ->
                 new Found(
                         null,
