@@ -64,6 +64,8 @@ public record CommandLine(
      * definitions are created on demand, because most invocations need only one.
      */
     private static final List<String> SUBJECTS = List.of(
+            "status",
+            "events",
             "topics",
             "produce",
             "consume",
@@ -93,6 +95,8 @@ public record CommandLine(
                 Stream.of(Topics.verbs(), TopicEdits.verbs())
                         .flatMap(List::stream)
                         .toList();
+            case "status", "health" -> StatusCommand.verbs();
+            case "events" -> EventsCommand.verbs();
             case "produce" -> Produce.verbs();
             case "consume" -> Consume.verbs();
             case "get" -> Get.verbs();
@@ -256,7 +260,7 @@ public record CommandLine(
         known.addAll(externalCommands.keySet());
         known.addAll(List.of("help", "version"));
         return new MisuseException("there is no command " + subject
-                + (List.of("cluster", "info", "metadata", "status").contains(subject)
+                + (List.of("cluster", "info", "metadata").contains(subject)
                         ? "; did you mean nodes?"
                         : DidYouMean.question(subject, known)));
     }

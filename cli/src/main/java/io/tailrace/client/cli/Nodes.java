@@ -8,6 +8,7 @@ import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.words.TypedCommand;
 import io.tailrace.client.cli.words.Verb;
 import io.tailrace.protocol.Racks;
+import io.tailrace.protocol.health.HealthProtocol;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,14 +36,18 @@ final class Nodes {
 
     private static int list(TypedCommand call) {
         try (Cluster cluster = Server.cluster(call)) {
+            var health = HealthRequests.ask(cluster, new HealthProtocol.Query(HealthProtocol.Subject.STATES));
+            boolean isOutdated = HealthRequests.warnIfOutdated(call, health);
+            Map<Integer, String> states = HealthProtocol.states(health);
             MetadataResponseData answer = cluster.topics(null);
             List<MetadataResponsePartition> partitions = answer.topics().stream()
                     .flatMap(topic -> topic.partitions().stream())
                     .toList();
             Map<Integer, Object[]> nodes = new TreeMap<>();
             answer.brokers()
-                    .forEach(node -> nodes.put(
-                            node.nodeId(), new Object[] {new Address(node.host(), node.port()), node.rack(), "up"}));
+                    .forEach(node -> nodes.put(node.nodeId(), new Object[] {
+                        new Address(node.host(), node.port()), node.rack(), states.getOrDefault(node.nodeId(), "up")
+                    }));
             registered(cluster)
                     .forEach(node -> nodes.putIfAbsent(
                             node.brokerId(),
@@ -69,12 +74,12 @@ final class Nodes {
                         call.has("--json") ? (Object) isController : isController ? "yes" : null,
                         node[2]);
             });
-            int code = CommandOutput.print(call, table);
+            CommandOutput.print(call, table);
             call.out().flush();
             Map<Integer, String> racks = new TreeMap<>();
             nodes.forEach((id, node) -> racks.put(id, Objects.toString(node[1], "")));
             warnOfRacks(call, cluster, new Racks(racks), partitions);
-            return code;
+            return isOutdated ? CommandLine.FAILED : 0;
         }
     }
 
@@ -108,6 +113,13 @@ final class Nodes {
         return log.currentVoters().stream()
                 .map(DescribeQuorumResponseData.ReplicaState::replicaId)
                 .toList();
+    }
+
+    /** Returns the addresses of all registered nodes, including those that are down. */
+    static Map<Integer, Address> addresses(Cluster cluster) {
+        Map<Integer, Address> addresses = new TreeMap<>();
+        registered(cluster).forEach(node -> addresses.put(node.brokerId(), new Address(node.host(), node.port())));
+        return addresses;
     }
 
     /** Returns the sorted ids of all registered nodes, including those that are down. */

@@ -89,13 +89,15 @@ final class Topics {
 
     private static int list(TypedCommand call) {
         try (Cluster cluster = Server.cluster(call)) {
+            int code = HealthRequests.warnIfOutdated(call, cluster) ? CommandLine.FAILED : 0;
             List<MetadataResponseTopic> topics = cluster.topics(null).topics().stream()
                     .filter(topic -> call.has("--all") || !topic.isInternal())
                     .sorted((one, other) -> one.name().compareTo(other.name()))
                     .toList();
             if (call.has("--names")) {
-                return CommandOutput.names(
+                CommandOutput.names(
                         call, topics.stream().map(MetadataResponseTopic::name).toList());
+                return code;
             }
             Table table = new Table("TOPIC", "PARTITIONS", "REPLICAS", "NOT IN SYNC", "NO LEADER");
             for (MetadataResponseTopic topic : topics) {
@@ -116,13 +118,15 @@ final class Topics {
                                 .sorted()
                                 .toList());
             }
-            return CommandOutput.print(call, table);
+            CommandOutput.print(call, table);
+            return code;
         }
     }
 
     private static int show(TypedCommand call) {
         String name = call.word(0);
         try (Cluster cluster = Server.cluster(call)) {
+            int code = HealthRequests.warnIfOutdated(call, cluster) ? CommandLine.FAILED : 0;
             List<MetadataResponsePartition> partitions = known(cluster, name).partitions().stream()
                     .sorted(Comparator.comparing(MetadataResponsePartition::partitionIndex))
                     .toList();
@@ -142,7 +146,8 @@ final class Topics {
                         first.get(it),
                         end.get(it));
             }
-            return CommandOutput.print(call, table);
+            CommandOutput.print(call, table);
+            return code;
         }
     }
 

@@ -61,6 +61,11 @@ public final class CommandException extends RuntimeException {
         return isRetriable;
     }
 
+    /** Returns true if the broker closed the connection before it responded. */
+    public boolean isConnectionLost() {
+        return getCause() instanceof ConnectionLost;
+    }
+
     /** Returns true if the request's node went silent, and the cluster has fenced it. */
     boolean isNodeFenced() {
         return getCause() instanceof NodeFenced;

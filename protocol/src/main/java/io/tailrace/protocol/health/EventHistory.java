@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.protocol.health;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Events, oldest first.
+ *
+ * @param missing the nodes whose own events are missing, because they did not respond or keep none
+ */
+public record EventHistory(List<ClusterEvent> events, List<Integer> missing) {
+
+    /** The number of events that a node keeps, and that a response has at most. */
+    public static final int MAX_EVENTS = 2_000;
+
+    /**
+     * Merges the events of several nodes, and keeps the newest {@code limit}. Of the copies of an event, the earliest
+     * stays, because a node that was cut off learns of changes late.
+     */
+    public static EventHistory merge(List<ClusterEvent> all, List<Integer> missing, int limit) {
+        List<ClusterEvent> sorted = new ArrayList<>(all);
+        sorted.sort(Comparator.comparingLong(ClusterEvent::timeMs));
+        Map<String, List<ClusterEvent>> byKind = new HashMap<>();
+        List<ClusterEvent> kept = new ArrayList<>();
+        for (ClusterEvent event : sorted) {
+            List<ClusterEvent> similar =
+                    byKind.computeIfAbsent(event.type() + event.code() + event.node(), first -> new ArrayList<>());
+            if (!isAmong(event, similar)) {
+                similar.add(event);
+                kept.add(event);
+            }
+        }
+        return new EventHistory(List.copyOf(kept.subList(Math.max(0, kept.size() - limit), kept.size())), missing);
+    }
+
+    /** Returns true if the list has the event or a copy of it. It searches from the end, where copies mostly are. */
+    public static boolean isAmong(ClusterEvent event, List<ClusterEvent> known) {
+        for (int i = known.size() - 1; i >= 0; i--) {
+            if (event.isCopyOf(known.get(i)) || event.equals(known.get(i))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    public Map<String, Object> toJson() {
+        return new TreeMap<>(
+                Map.of("events", events.stream().map(ClusterEvent::toJson).toList(), "missing", missing));
+    }
+}

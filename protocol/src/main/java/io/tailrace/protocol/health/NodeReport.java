@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.protocol.health;
+
+import java.util.List;
+
+/**
+ * One node's own problems, and its view of the cluster.
+ *
+ * @param version the version of its metadata, or -1 if its release reports nothing
+ * @param ageMs 0 if its metadata is current, or else the time since it last knew that
+ * @param nodes the nodes that should run
+ * @param fenced those of them that the controller has fenced
+ */
+public record NodeReport(
+        int nodeId,
+        long version,
+        long ageMs,
+        int controllerId,
+        List<Integer> voters,
+        List<Integer> nodes,
+        List<Integer> fenced,
+        List<Problem> problems) {
+
+    /** Returns the report for a node that responds, but does not know the request. */
+    public static NodeReport ofEarlierRelease(int nodeId) {
+        Problem unknown = ProblemCode.HEALTH_UNKNOWN.at(
+                nodeId, "node " + nodeId + " runs an earlier release, which does not report its health");
+        return new NodeReport(nodeId, -1, 0, -1, List.of(), List.of(), List.of(), List.of(unknown));
+    }
+
+    public boolean hasView() {
+        return version >= 0;
+    }
+
+    public boolean isCurrent() {
+        return hasView() && ageMs == 0;
+    }
+
+    String encode() {
+        return Fields.join(
+                nodeId, version, ageMs, controllerId, Fields.list(voters), Fields.list(nodes), Fields.list(fenced));
+    }
+
+    static NodeReport decode(String line, List<Problem> problems) {
+        Fields in = new Fields(line);
+        return new NodeReport(
+                in.integer(),
+                in.number(),
+                in.number(),
+                in.integer(),
+                in.integers(),
+                in.integers(),
+                in.integers(),
+                List.copyOf(problems));
+    }
+}

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.protocol.health;
+
+import static io.tailrace.protocol.health.Severity.CRITICAL;
+import static io.tailrace.protocol.health.Severity.WARNING;
+
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * The kinds of problems. Scripts and alerts depend on their {@link #code}s, and each has a section in the manual.
+ * Within a severity, causes come before their consequences, because the status lists them in this order.
+ */
+public enum ProblemCode {
+    NO_MAJORITY(
+            CRITICAL,
+            "No partition gets a new leader, and writes with acks=all wait for the missing replicas.",
+            "Start the missing voters, or repair the network to them."),
+    CLUSTER_CONFLICT(
+            CRITICAL,
+            "The node is not ready, and clients may reach the wrong cluster.",
+            "Stop the nodes that do not belong here, or correct controller.quorum.bootstrap.servers."),
+    DISK_HUNG(CRITICAL, "The node serves no client; other replicas take over.", "Repair or replace the volume."),
+    DISK_FAILED(
+            CRITICAL,
+            "The replicas in that directory are offline; other replicas take over.",
+            "Repair or replace the disk, and restart the node."),
+    DISK_FULL(CRITICAL, "The node rejects records for that directory.", "Free space, or enlarge the volume."),
+    NO_CONTROLLER(
+            CRITICAL,
+            "The node's metadata may be outdated, and its clients get errors until they find another node.",
+            "Check the network to its cluster ports, and that a majority of the voters runs."),
+    NODE_DOWN(
+            CRITICAL,
+            "The node serves no client; other replicas take over.",
+            "Check its machine and its network, and start the node if it does not run."),
+    LOG_CORRUPT(
+            CRITICAL,
+            "Consumers cannot read the damaged records from this node.",
+            "Wait for the copy from another replica. If there is none, repair the log."),
+    CERTIFICATE_EXPIRED(CRITICAL, "New TLS connections fail.", "Replace the certificate's file; the node reloads it."),
+    PARTITIONS_OFFLINE(
+            CRITICAL,
+            "Clients can neither write nor read these partitions.",
+            "Bring back a node that has their replicas."),
+    UNDER_MIN_ISR(CRITICAL, "These partitions reject writes with acks=all.", "Bring back the missing replicas."),
+    TOKENS_REJECTED(
+            CRITICAL,
+            "Browsers with a token cannot use this node.",
+            "Repair the partition that holds the revocations."),
+    BACKUP_FAILING(
+            CRITICAL,
+            "Clients are served, but a restore may lack records.",
+            "Run tailrace backup status for the cause."),
+    DISK_SLOW(
+            WARNING,
+            "Other nodes lead its partitions, and producers do not wait for it.",
+            "Check the volume's limits and its other users."),
+    LINK_BROKEN(
+            WARNING,
+            "Other nodes lead its partitions, and producers do not wait for it.",
+            "Check the network between the cluster ports of the two nodes."),
+    NODE_UNREACHABLE(
+            WARNING,
+            "Requests to the node may time out, and its own problems may be missing here.",
+            "Check that the node runs, and the network to its cluster ports."),
+    NODE_STOPPED(WARNING, "Other replicas serve its partitions.", "Start the node, or remove it from the cluster."),
+    TIERING_FAILING(
+            WARNING,
+            "Reads of old records may fail, and the disks fill while uploads fail.",
+            "Run tailrace tiering status for the cause."),
+    MIRROR_FAILING(WARNING, "The copies fall behind their source.", "Run tailrace mirror status for the cause."),
+    OVERLOADED(WARNING, "Producers are slowed down.", "Add the resource that is named, or send less."),
+    CERTIFICATE_EXPIRING(
+            WARNING,
+            "None yet; new TLS connections fail from that time.",
+            "Replace the certificate's file; the node reloads it."),
+    UNDER_REPLICATED(
+            WARNING,
+            "Clients are served, but another failure may stop these partitions.",
+            "Bring back the nodes that are named. Running replicas catch up by themselves."),
+    MOVES_STUCK(
+            WARNING,
+            "Clients are served, but scaling does not finish.",
+            "Add disk space, or raise replica.move.max.bytes.per.second."),
+    RACK_AT_RISK(
+            WARNING,
+            "None yet; the loss of one rack would stop writes.",
+            "Run nodes in three racks, with an odd number of voters."),
+    HEALTH_UNKNOWN(WARNING, "None, but the node's own problems are missing here.", "Finish the upgrade.");
+
+    private final String code = name().toLowerCase(Locale.ROOT).replace('_', '-');
+    private final Severity severity;
+    private final String effect;
+    private final String remedy;
+
+    ProblemCode(Severity severity, String effect, String remedy) {
+        this.severity = severity;
+        this.effect = effect;
+        this.remedy = remedy;
+    }
+
+    public String code() {
+        return code;
+    }
+
+    public Severity severity() {
+        return severity;
+    }
+
+    /** Returns a problem of one node, without a start time. */
+    public Problem at(int node, String message) {
+        return new Problem(code, severity, node, 0, message, effect, remedy);
+    }
+
+    /** Returns a problem of the whole cluster, without a start time. */
+    public Problem inCluster(String message) {
+        return at(Problem.NO_NODE, message);
+    }
+
+    /** Returns the constant with this code, or empty if only a later release knows it. */
+    public static Optional<ProblemCode> of(String code) {
+        return Arrays.stream(values()).filter(it -> it.code.equals(code)).findFirst();
+    }
+}
