@@ -1,13 +1,14 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- SPDX-License-Identifier: Apache-2.0 -->
-<!-- One line a record; what a client may have sent cannot begin a line of its own. Set -Dlogback.configurationFile for another. -->
+<!-- The key log.format chooses between text and JSON. Set -Dlogback.configurationFile for another configuration. -->
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
   <appender name="STDOUT" class="ch.qos.logback.core.ConsoleAppender">
     <target>${tailrace.log.target:-System.out}</target>
     <filter class="io.tailrace.broker.command.ClosingListenerFilter"/>
-    <encoder>
-      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %-24logger{0} %replace(%msg){'[\r\n]+', ' | '}%n%ex{20}</pattern>
+    <filter class="io.tailrace.broker.logging.LibraryChatter"/>
+    <encoder class="ch.qos.logback.core.encoder.LayoutWrappingEncoder">
+      <layout class="io.tailrace.broker.logging.LineLayout"/>
     </encoder>
   </appender>
   <root level="${TAILRACE_LOG_LEVEL:-INFO}">
@@ -25,10 +26,6 @@
   <logger name="com.hazelcast" level="WARN"/>
   <!-- Likewise for each attempt to reach a member that is away; that it left is said by the metadata log. -->
   <logger name="com.hazelcast.internal.server.tcp" level="ERROR"/>
-  <!-- Two lines a second while a member that joined at the same time as another waits for its merge. -->
-  <logger name="com.hazelcast.spi.impl.eventservice.impl.operations.RegistrationOperation" level="ERROR"/>
-  <!-- It warns that it is switched off, which it is. -->
-  <logger name="com.hazelcast.spi.impl.operationexecutor.slowoperationdetector" level="ERROR"/>
   <!-- It logs a stack trace for each ping to a node that is down. FailureDetector names that node once. -->
   <logger name="io.vertx.core.eventbus.impl.clustered.ClusteredEventBus" level="ERROR"/>
   <logger name="io.netty" level="WARN"/>

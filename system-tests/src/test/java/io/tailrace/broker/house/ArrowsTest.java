@@ -90,6 +90,8 @@ final class ArrowsTest {
             "audit",
             "access",
             "metrics",
+            "logging",
+            "debug",
             "gateway",
             "kafkatools",
             "",

@@ -72,6 +72,15 @@ final class Banner {
         out.println(text);
     }
 
+    /** Returns the one line that takes the banner's place in a log that programs read. */
+    static String line(BrokerConfig config, Map<String, Integer> ports) {
+        return "Tailrace node " + config.node().id() + startedIn() + ": Kafka at "
+                + config.listeners().bound().stream()
+                        .map(address -> dialled(address, config, ports))
+                        .collect(Collectors.joining(", "))
+                + (ports.containsKey(Broker.HTTP) ? "; HTTP at " + dialled(config.http().host(), ports.get(Broker.HTTP)) : "");
+    }
+
     /**
      * Returns the path of a script as the user must type it. A service or container runs outside the installation
      * directory.

@@ -6,6 +6,7 @@ import io.tailrace.broker.Broker;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ConfigLoader;
 import io.tailrace.broker.kafkatools.RunningBrokers;
+import io.tailrace.broker.logging.NodeLog;
 import io.tailrace.client.cli.words.TypedCommand;
 import io.tailrace.client.cli.words.Verb;
 import io.vertx.core.Future;
@@ -39,6 +40,7 @@ final class StartCommand {
 
     private static int run(TypedCommand call) throws InterruptedException, IOException {
         BrokerConfig config = ConfigOptions.of(call).load(call.environment());
+        NodeLog.open(config.node());
         NativeLibraries.load(config.storage().dirs()).ifPresent(LOG::warn);
         for (String variable : call.environment().keySet()) {
             if (variable.startsWith("KAFKA_LOG4J_")) {
@@ -48,7 +50,12 @@ final class StartCommand {
         Broker broker = serve(config);
         if (ConfigLoader.readsKafkaVariables(System.getenv())) {
             // Testcontainers and other tools wait for one of these two texts of Kafka's log.
-            System.out.println("Transitioning from RECOVERY to RUNNING. Kafka Server started");
+            String started = "Transitioning from RECOVERY to RUNNING. Kafka Server started";
+            if (config.node().logsJson()) {
+                LOG.info(started);
+            } else {
+                System.out.println(started);
+            }
         }
         RunningBrokers.announce();
         Thread stop = new Thread(() -> stop(broker), "stop");
@@ -64,7 +71,11 @@ final class StartCommand {
     static Broker serve(BrokerConfig config) throws InterruptedException {
         Preflight.check(config).forEach(LOG::warn);
         Broker broker = started(Broker.start(config));
-        Banner.print(config, broker.ports(), ProcessHandle.current().pid() == 1, System.out);
+        if (config.node().logsJson()) {
+            LOG.info("{}", Banner.line(config, broker.ports()));
+        } else {
+            Banner.print(config, broker.ports(), ProcessHandle.current().pid() == 1, System.out);
+        }
         return broker;
     }
 

@@ -11,8 +11,9 @@ import java.util.Optional;
  * @param rack the node's rack, for rack-aware placement and fetching from the closest replica
  * @param stores whether this node keeps partitions
  * @param shards how many threads own partitions; at least 1
+ * @param logsJson whether the node's own log has JSON lines instead of text
  */
-public record NodeConfig(int id, Optional<String> rack, boolean stores, int shards) {
+public record NodeConfig(int id, Optional<String> rack, boolean stores, int shards, boolean logsJson) {
 
     private static final String NO_STORAGE = "none";
 
@@ -35,13 +36,18 @@ public record NodeConfig(int id, Optional<String> rack, boolean stores, int shar
                     + " added and removed at any time. With node.id=-1, its id is 1000 above the number in its name.");
     static final Key<Integer> SHARDS = Key.integer(
             "shards", 0, 0, 1024, "threads", "Number of threads that own partitions. 0 means one for every two cores.");
+    static final Key<String> LOG_FORMAT = Key.choice(
+            "log.format",
+            "text",
+            List.of("text", "json"),
+            "Format of the lines that the node logs. json prints one object a line, for log collectors.");
 
-    static final List<Key<?>> KEYS = List.of(ID, RACK, STORAGE, SHARDS);
+    static final List<Key<?>> KEYS = List.of(ID, RACK, STORAGE, SHARDS, LOG_FORMAT);
 
     static NodeConfig from(Settings settings) {
         int shards = settings.get(SHARDS);
         return new NodeConfig(
-                settings.get(ID), settings.get(RACK), stores(settings), shards > 0 ? shards : usualShards());
+                settings.get(ID), settings.get(RACK), stores(settings), shards > 0 ? shards : usualShards(), settings.get(LOG_FORMAT).equals("json"));
     }
 
     static boolean stores(Settings settings) {

@@ -356,7 +356,8 @@ public final class ControllerVerticle extends VerticleBase {
     }
 
     private void resign(Resign it) {
-        LOG.warn("node={} gives up being the controller: {}", config.nodeId(), it.reason());
+        // An append also fails during a planned handover. A demotion and a failed log have warnings of their own.
+        LOG.info("node={} gives up being the controller: {}", config.nodeId(), it.reason());
         log.resign().whenComplete((done, failure) -> {
             if (failure != null) {
                 LOG.debug("node={} had already lost the controller's role", config.nodeId(), failure);

@@ -40,6 +40,9 @@ final class Heartbeat {
     /** The interval while a node waits for permission to lead or to stop. */
     private static final long WAITING_INTERVAL_MS = 50;
 
+    /** Heartbeats fail whenever the controller changes. Only a failure that lasts this long is worth a warning. */
+    private static final long WARNING_DELAY_MS = 10_000;
+
     private final Vertx vertx;
     private final Context context;
     private final ControllerClient client;
@@ -273,7 +276,10 @@ final class Heartbeat {
     }
 
     private void warnOnce(String why) {
-        if (!warned) {
+        // A stopping node has ShutdownWait to report its delays.
+        if (wantShutdown || stopped || silentMs() < intervalMs + WARNING_DELAY_MS) {
+            LOG.debug("node={} brokerEpoch={} sends its heartbeat again: {}", nodeId, brokerEpoch, why);
+        } else if (!warned) {
             warned = true;
             LOG.warn(
                     "node={} brokerEpoch={} the controller did not accept this node's heartbeat: {}",

@@ -65,9 +65,17 @@ final class ShutdownWait {
         return ended.future()
                 .timeout(timeoutMs, TimeUnit.MILLISECONDS)
                 .onComplete(any -> vertx.cancelTimer(timerId))
-                .onFailure(failure -> LOG.warn(
-                        "node={} stops before other nodes lead its partitions: {}", nodeId, failure.getMessage()))
+                .onFailure(this::logGivingUp)
                 .otherwiseEmpty();
+    }
+
+    private void logGivingUp(Throwable failure) {
+        if (hasMajorityEnded.getAsBoolean()) {
+            // The last nodes of a cluster that is stopped as a whole end this way.
+            LOG.info("node={} stops without a handover, because most voters have stopped", nodeId);
+        } else {
+            LOG.warn("node={} stops before other nodes lead its partitions: {}", nodeId, failure.getMessage());
+        }
     }
 
     /** Returns false if the node should wait no longer. */

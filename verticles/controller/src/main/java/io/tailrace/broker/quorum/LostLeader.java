@@ -8,6 +8,7 @@ import java.util.function.Predicate;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.slf4j.Logger;
@@ -72,7 +73,11 @@ final class LostLeader {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             } catch (IOException | RuntimeException e) {
-                LOG.warn("{}: could not start an early election", server.getId(), e);
+                boolean isStopping = e instanceof ServerNotReadyException
+                        || server.getLifeCycleState().isClosingOrClosed();
+                (isStopping ? LOG.atDebug() : LOG.atWarn())
+                        .setCause(e)
+                        .log("{}: could not start an early election", server.getId());
             }
         } while (unseen.addAndGet(-seen) > 0);
     }

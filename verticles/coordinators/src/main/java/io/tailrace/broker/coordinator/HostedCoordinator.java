@@ -202,6 +202,9 @@ public final class HostedCoordinator<Q, A, F> {
     }
 
     private void logChange(Errors error) {
+        if (error == Errors.NOT_LEADER_OR_FOLLOWER) {
+            return; // the partition has moved, and its clients find the new coordinator
+        }
         if (error != lastError && error == Errors.NONE) {
             LOG.info("the coordinator can append to {} again", partition.topicPartition());
         } else if (error != lastError) {

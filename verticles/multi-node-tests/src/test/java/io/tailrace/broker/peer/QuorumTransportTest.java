@@ -4,6 +4,7 @@ package io.tailrace.broker.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
@@ -81,6 +82,7 @@ class QuorumTransportTest {
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();
         Logger logger = (Logger) LoggerFactory.getLogger(QuorumTransport.class);
+        logger.setLevel(Level.INFO);
         logger.addAppender(lines);
         try {
             String address = "127.0.0.1:" + FreePorts.one();
@@ -91,10 +93,9 @@ class QuorumTransportTest {
             }
             assertThat(lines.list)
                     .singleElement()
-                    .extracting(ILoggingEvent::getFormattedMessage)
-                    .asString()
-                    .startsWith("node 7 does not answer at " + address + ": ");
+                    .hasToString("[INFO] node 7 does not answer at " + address + ": the connection is refused");
         } finally {
+            logger.setLevel(null);
             logger.detachAppender(lines);
         }
     }

@@ -196,11 +196,14 @@ final class Followers {
     }
 
     private static void restart(HostedPartition partition, FollowerEffect.RestartAt it) {
-        LOG.info(
-                "{}: this replica is empty or has no records of the leader of epoch {}; copying from offset {}",
-                partition.log().topicPartition(),
-                partition.follower().leaderEpoch(),
-                it.offset());
+        // Each empty partition comes here with each new leader, and loses nothing.
+        boolean isEmpty = partition.log().logEndOffset() == partition.log().logStartOffset();
+        (isEmpty ? LOG.atDebug() : LOG.atInfo())
+                .log(
+                        "{}: this replica has no records of the leader of epoch {}; copying from offset {}",
+                        partition.log().topicPartition(),
+                        partition.follower().leaderEpoch(),
+                        it.offset());
         partition.log().truncateFullyAndStartAt(it.offset());
     }
 

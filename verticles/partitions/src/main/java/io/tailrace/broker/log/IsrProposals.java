@@ -114,7 +114,7 @@ final class IsrProposals {
 
     private static void answer(LeaderHost leaders, Proposal proposal, Errors error) {
         LeaderEffect.AlterIsr<LeaderHost.Ticket> wanted = proposal.wanted;
-        LOG.info(
+        LOG.debug(
                 "{}: in-sync replicas {}{} in epoch {}: {}",
                 proposal.partition.log().topicPartition(),
                 wanted.inSyncReplicas().stream()

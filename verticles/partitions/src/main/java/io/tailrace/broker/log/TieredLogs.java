@@ -74,12 +74,17 @@ final class TieredLogs {
         PartitionLog log = partition.log();
         if (DeletionRule.mustRestart(
                 remote, log.logStartOffset(), log.logEndOffset(), log::latestEpoch, log::epochAt)) {
-            LOG.warn(
-                    "{}: the local log ends at {} and {} the remote store; it restarts at {}",
-                    log.topicPartition(),
-                    log.logEndOffset(),
-                    log.logEndOffset() < remote.endOffset() ? "lacks records of" : "differs from",
-                    remote.endOffset());
+            if (log.logEndOffset() == 0) {
+                // A topic was attached, or the replica is new.
+                LOG.info("{}: the empty local log continues the remote store at {}", log.topicPartition(), remote.endOffset());
+            } else {
+                LOG.warn(
+                        "{}: the local log ends at {} and {} the remote store; it restarts at {}",
+                        log.topicPartition(),
+                        log.logEndOffset(),
+                        log.logEndOffset() < remote.endOffset() ? "lacks records of" : "differs from",
+                        remote.endOffset());
+            }
             log.truncateFullyAndStartAt(remote.endOffset());
         }
         partition.committedTo(remote.endOffset());

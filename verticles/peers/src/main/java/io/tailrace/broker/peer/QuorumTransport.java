@@ -7,6 +7,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -45,7 +46,7 @@ public final class QuorumTransport implements PeerTransport {
     /** A request gets extra time for its transfer at this rate. Otherwise a slow link would repeat a large entry forever. */
     private static final int MIN_BYTES_PER_MS = 50;
 
-    /** A warning is logged after this many consecutive failures, which take a few seconds. */
+    /** A node is named in the log after this many consecutive failures, which take a few seconds. */
     private static final int REPORTED_FAILURES = 10;
 
     private final PeerVerticle peers;
@@ -179,7 +180,15 @@ public final class QuorumTransport implements PeerTransport {
 
     private void failed(int nodeId, PeerAddress to, ExecutionException failure) {
         if (failures.merge(nodeId, 1, Integer::sum) == REPORTED_FAILURES) {
-            LOG.warn("node {} does not answer at {}: {}", nodeId, to, String.valueOf(failure.getCause()));
+            // No warning, because only the controller knows whether the node was stopped on purpose.
+            Throwable cause = Objects.requireNonNullElse(failure.getCause(), failure);
+            LOG.info(
+                    "node {} does not answer at {}: {}",
+                    nodeId,
+                    to,
+                    PeerVerticle.isRefusal(failure)
+                            ? "the connection is refused"
+                            : Objects.requireNonNullElse(cause.getMessage(), cause.toString()));
         }
     }
 

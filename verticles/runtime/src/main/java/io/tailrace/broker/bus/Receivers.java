@@ -22,7 +22,8 @@ public final class Receivers {
             try {
                 receiver.handle(message);
             } catch (RuntimeException bug) {
-                LOG.error("{} failed to handle {}", message.address(), message.body(), bug);
+                // The body stays out of the log, because it may hold records.
+                LOG.error("{} failed to handle a message", message.address(), bug);
                 message.fail(0, bug.toString());
             }
         };

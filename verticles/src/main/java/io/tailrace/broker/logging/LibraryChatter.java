@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.logging;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.IThrowableProxy;
+import ch.qos.logback.core.filter.Filter;
+import ch.qos.logback.core.spi.FilterReply;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+
+/**
+ * Lowers to DEBUG the warnings and errors with which libraries report that a node has come or gone. They cannot know
+ * whether that was planned; the node's own events say so. All other lines keep their level.
+ *
+ * <p>A logger's level cannot do this, because the same loggers also report real failures.
+ */
+public final class LibraryChatter extends Filter<ILoggingEvent> {
+
+    /** The loggers of Ratis' elections and replication. Those of its storage are not among them. */
+    private static final List<String> RAFT_ROLES = List.of(
+            "org.apache.ratis.server.RaftServer$Division",
+            "org.apache.ratis.server.impl.FollowerState",
+            "org.apache.ratis.server.impl.LeaderElection");
+
+    private static final Pattern PEER_HAS_CLOSED = Pattern.compile("Connection reset|Broken pipe");
+    private static final Pattern POOL_HAS_STOPPED = Pattern.compile("executor terminated|\\[(Terminated|Shutting down),");
+
+    @Override
+    public FilterReply decide(ILoggingEvent event) {
+        return isChatter(event) && !isDebugEnabled(event.getLoggerName()) ? FilterReply.DENY : FilterReply.NEUTRAL;
+    }
+
+    /** The root logger counts too, because the libraries' own loggers are set to WARN. */
+    private boolean isDebugEnabled(String logger) {
+        return getContext() instanceof LoggerContext loggers
+                && (loggers.getLogger(Logger.ROOT_LOGGER_NAME).isDebugEnabled()
+                        || loggers.getLogger(logger).isDebugEnabled());
+    }
+
+    /** Returns the level with which the event is printed. */
+    static Level levelOf(ILoggingEvent event) {
+        return isChatter(event) ? Level.DEBUG : event.getLevel();
+    }
+
+    private static boolean isChatter(ILoggingEvent event) {
+        if (!event.getLevel().isGreaterOrEqual(Level.WARN)) {
+            return false;
+        }
+        String logger = event.getLoggerName();
+        if (logger.startsWith("com.hazelcast.")) {
+            // Hazelcast only gives hints. If it cannot start or join, it logs an error, and MemberKeeper a warning.
+            return event.getLevel().equals(Level.WARN) || hasCause(event, LibraryChatter::isLateTask);
+        }
+        if (logger.startsWith("org.apache.ratis.")) {
+            return event.getThrowableProxy() == null
+                    ? event.getLevel().equals(Level.WARN) && RAFT_ROLES.contains(logger)
+                    : hasCause(event, it -> it.getClassName().endsWith(".ServerNotReadyException"));
+        }
+        return logger.startsWith("io.vertx.") && isChatterOfVertx(event);
+    }
+
+    private static boolean isChatterOfVertx(ILoggingEvent event) {
+        String message = String.valueOf(event.getFormattedMessage());
+        return switch (event.getLoggerName()) {
+            // The event bus sets no exception handler on its sockets.
+            case "io.vertx.core.net.impl.ConnectionBase" ->
+                PEER_HAS_CLOSED.matcher(message).find();
+            // A request has reached a part of the node that is stopping. Its sender has a timeout.
+            case "io.vertx.core.eventbus.impl.MessageConsumerImpl" ->
+                message.startsWith("Discarding message since the consumer is not registered");
+            default -> hasCause(event, it -> isLateTask(it) || isFailedBusWrite(it));
+        };
+    }
+
+    /** Returns true for a callback that was due after its thread had stopped with the node. */
+    private static boolean isLateTask(IThrowableProxy failure) {
+        return failure.getClassName().equals(RejectedExecutionException.class.getName())
+                && POOL_HAS_STOPPED.matcher(String.valueOf(failure.getMessage())).find();
+    }
+
+    /**
+     * Returns true for the exception that follows each failed write of the event bus in Vert.x 5.2.3. Its {@code
+     * SendContext.tryFail} fails the request as it should, but returns false, and so {@code Promise.fail} throws. The
+     * trace does not name that class; it only shows that one future has passed its failure straight to a promise.
+     */
+    private static boolean isFailedBusWrite(IThrowableProxy failure) {
+        return Objects.equals(failure.getMessage(), "Promise already completed")
+                && Arrays.stream(failure.getStackTraceElementProxyArray())
+                        .limit(3)
+                        .map(it -> it.getStackTraceElement().getClassName() + "."
+                                + it.getStackTraceElement().getMethodName())
+                        .toList()
+                        .equals(List.of(
+                                "io.vertx.core.Promise.fail",
+                                "io.vertx.core.Promise.complete",
+                                "io.vertx.core.impl.future.FutureBase$EmitResultTask.run"));
+    }
+
+    private static boolean hasCause(ILoggingEvent event, Predicate<IThrowableProxy> wanted) {
+        for (IThrowableProxy cause = event.getThrowableProxy(); cause != null; cause = cause.getCause()) {
+            if (wanted.test(cause)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.logging;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.joran.JoranConfigurator;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.util.LogbackMDCAdapter;
+import ch.qos.logback.core.OutputStreamAppender;
+import ch.qos.logback.core.joran.spi.JoranException;
+import io.tailrace.broker.config.BrokerConfig;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.eventbus.DeliveryOptions;
+import io.vertx.core.eventbus.impl.EventBusImpl;
+import io.vertx.core.eventbus.impl.MessageImpl;
+import io.vertx.core.eventbus.impl.SendContext;
+import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.json.JsonObject;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.net.BindException;
+import java.time.OffsetDateTime;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Logs through the configuration that nodes use. */
+final class NodeLogTest {
+
+    private static final String DIVISION = "org.apache.ratis.server.RaftServer$Division";
+    private static final String CONTEXT = "io.vertx.core.impl.ContextImpl";
+    private static final String CONNECTION = "io.vertx.core.net.impl.ConnectionBase";
+
+    private final LoggerContext context = new LoggerContext();
+    private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+    private final Logger own = context.getLogger("io.tailrace.broker.Example");
+
+    @BeforeEach
+    void configure() throws JoranException {
+        context.setMDCAdapter(new LogbackMDCAdapter());
+        JoranConfigurator configurator = new JoranConfigurator();
+        configurator.setContext(context);
+        configurator.doConfigure(NodeLog.class.getResource("/logback.xml"));
+        root().setLevel(Level.INFO);
+        ((OutputStreamAppender<ILoggingEvent>) root().getAppender("STDOUT")).setOutputStream(out);
+    }
+
+    @AfterEach
+    void stop() {
+        context.stop();
+    }
+
+    private Logger root() {
+        return context.getLogger(Logger.ROOT_LOGGER_NAME);
+    }
+
+    private void open(String format) {
+        NodeLog.open(context, BrokerConfig.of(Map.of("node.id", "7", "log.format", format)).node());
+    }
+
+    private List<String> lines() {
+        return out.toString(UTF_8).lines().toList();
+    }
+
+    @Test
+    void aMessageIsOneLineOfText() {
+        open("text");
+        own.warn("client {}", "a\r\nforged line", new IOException("cause"));
+
+        assertThat(lines().getFirst())
+                .matches("\\d{4}-\\d\\d-\\d\\dT[\\d:]{8}\\.\\d{3}\\S+ WARN  Example {18}client a \\| forged line");
+        assertThat(lines().get(1)).isEqualTo("java.io.IOException: cause");
+        assertThat(lines()).hasSize(22);
+    }
+
+    @Test
+    void anEventIsOneJsonObjectOnOneLine() {
+        open("json");
+        String message = "a \"client\"\n\\ \u0001 ü";
+        own.info("{}", message);
+        own.error("failed", new IOException("outer", new IOException("inner")));
+
+        assertThat(lines()).hasSize(2);
+        JsonObject first = new JsonObject(lines().getFirst());
+        assertThat(OffsetDateTime.parse((String) first.remove("timestamp")).getYear()).isPositive();
+        assertThat(first)
+                .isEqualTo(JsonObject.of(
+                        "level", "INFO", "node", 7, "logger", own.getName(), "thread", Thread.currentThread().getName(), "message", message));
+        assertThat(new JsonObject(lines().getLast()).getString("stack_trace"))
+                .startsWith("java.io.IOException: outer")
+                .contains("Caused by: java.io.IOException: inner");
+    }
+
+    private void logChatter() {
+        ExecutorService stopped = Executors.newFixedThreadPool(1);
+        stopped.close();
+        context.getLogger("com.hazelcast.internal.cluster.impl.MembershipManager")
+                .warn("Member is suspected to be dead");
+        context.getLogger(DIVISION).warn("Lost leadership on term: 1");
+        context.getLogger(DIVISION).error("Failed appendEntries", new ServerNotReadyException("CLOSING"));
+        context.getLogger(CONNECTION).error("recvAddress(..) failed with error(-104): Connection reset by peer");
+        context.getLogger(CONTEXT).error("Unhandled exception", catchThrowable(() -> stopped.execute(() -> {})));
+    }
+
+    @Test
+    void theLibrariesReportsOfAStoppedNodeAppearOnlyAtDebug() {
+        open("json");
+        logChatter();
+        assertThat(lines()).isEmpty();
+
+        root().setLevel(Level.DEBUG);
+        logChatter();
+        assertThat(lines()).hasSize(5).allMatch(line -> line.contains("\"level\":\"DEBUG\""));
+        assertThat(NodeLog.recentLines(context)).contains("");
+    }
+
+    @Test
+    void theLibrariesRealFailuresKeepTheirLevel() {
+        open("json");
+        Promise<Void> completed = Promise.promise();
+        completed.complete();
+        context.getLogger("com.hazelcast.instance.AddressPicker").error("cannot start", new BindException("in use"));
+        context.getLogger("org.apache.ratis.server.raftlog.segmented.LogSegment")
+                .warn("Segment file is corrupted");
+        context.getLogger(DIVISION).warn("Failed to close", new IOException("No space left on device"));
+        context.getLogger(DIVISION).error("Failed");
+        context.getLogger(CONNECTION).error("SSLHandshakeException");
+        context.getLogger(CONTEXT).error("Unhandled exception", catchThrowable(() -> completed.fail("twice")));
+        context.getLogger(CONTEXT).error("Unhandled exception", new RejectedExecutionException("queue full"));
+
+        assertThat(lines())
+                .extracting(line -> new JsonObject(line).getString("level"))
+                .containsExactly("ERROR", "WARN", "WARN", "ERROR", "ERROR", "ERROR", "ERROR");
+    }
+
+    /** When a later Vert.x throws nothing here, the rule in {@link LibraryChatter} can go. */
+    @Test
+    void theExceptionThatVertxThrowsAfterAFailedWriteOfTheBusIsOmitted() throws Exception {
+        Vertx vertx = Vertx.vertx();
+        try {
+            CompletableFuture<Throwable> thrown = new CompletableFuture<>();
+            vertx.exceptionHandler(thrown::complete);
+            EventBusImpl bus = (EventBusImpl) vertx.eventBus();
+            Promise<Void> write = ((ContextInternal) vertx.getOrCreateContext()).promise();
+            Method create = EventBusImpl.class.getDeclaredMethod(
+                    "newSendContext", MessageImpl.class, DeliveryOptions.class, Class.forName("io.vertx.core.eventbus.impl.ReplyHandler"));
+            create.setAccessible(true);
+            Object message = bus.createMessage(true, true, "address", null, "body", null);
+            write.future().onComplete((SendContext<?>) create.invoke(bus, message, new DeliveryOptions(), null));
+            write.fail(new IOException("Broken pipe"));
+
+            context.getLogger(CONTEXT).error("Unhandled exception", thrown.get(60, TimeUnit.SECONDS));
+            assertThat(lines()).isEmpty();
+        } finally {
+            vertx.close().await();
+        }
+    }
+
+    @Test
+    void recentLinesAreBoundedAndOmitDebug() {
+        open("json");
+        root().setLevel(Level.DEBUG);
+        for (int i = 0; i < 100; i++) {
+            own.info("line {} {}", i, "x".repeat(2 * RecentLines.MAX_EVENT_CHARS));
+        }
+        own.debug("a request");
+        own.warn("the last line");
+
+        assertThat(NodeLog.recentLines(context).orElseThrow())
+                .hasSizeLessThan(RecentLines.MAX_CHARS + 100)
+                .startsWith("[69 earlier lines")
+                .contains("line 99 ", "WARN  Example")
+                .doesNotContain("line 68 ", "a request");
+    }
+}
