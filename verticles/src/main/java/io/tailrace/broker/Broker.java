@@ -254,6 +254,7 @@ public final class Broker {
                 new GroupLags(new GroupCoordinators(bus, view, nodeId, core.metadata.lease()), bus, view, nodeId);
         Scrape scrape = new Scrape(vertx, bus, view, lags, metrics);
         scrape.watchAvailability(core.metadata::setting, core.metadata::controllerSilenceMs);
+        core.debug.setMetrics(scrape::text);
         GatewayDeployment.Peers peers = new GatewayDeployment.Peers(
                 new ClusterLogs(
                         vertx,

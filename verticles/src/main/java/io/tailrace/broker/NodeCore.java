@@ -11,6 +11,7 @@ import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.GroupConfig;
 import io.tailrace.broker.config.StorageConfig;
 import io.tailrace.broker.controller.MetaProperties;
+import io.tailrace.broker.debug.DebugResource;
 import io.tailrace.broker.gateway.ClusterLogs;
 import io.tailrace.broker.group.CoordinatorTopics;
 import io.tailrace.broker.group.GroupCoordinatorVerticle;
@@ -83,6 +84,7 @@ public final class NodeCore {
     final NodeApis nodes;
     final NodeRegistry schemas;
     final TieringDeployment tiering;
+    final DebugResource debug;
     final NodeMetrics metrics = new NodeMetrics();
 
     private final Vertx vertx;
@@ -143,6 +145,11 @@ public final class NodeCore {
         this.backup = new BackupDeployment(vertx, config, bus, metadata, nodes, tieringStatus);
         this.tiering = new TieringDeployment(
                 vertx, config, links, bus, metadata, directories.disk(), metrics, tieringStatus, backup);
+        this.debug = new DebugResource(
+                vertx,
+                config.node().id(),
+                () -> metadata.properties().layers(metadata.view().image()),
+                config.resolved());
     }
 
     /** Returns the components in the order of their start. Each may use those before it. */
@@ -391,7 +398,7 @@ public final class NodeCore {
                 metrics,
                 racks,
                 schemas,
-                List.of(Objects.requireNonNull(mirror), backup, tiering));
+                List.of(Objects.requireNonNull(mirror), backup, tiering, debug));
         apis = created;
         return vertx.deployVerticle(new ApiCallVerticle(bus, created));
     }

@@ -78,7 +78,9 @@ final class Banner {
                 + config.listeners().bound().stream()
                         .map(address -> dialled(address, config, ports))
                         .collect(Collectors.joining(", "))
-                + (ports.containsKey(Broker.HTTP) ? "; HTTP at " + dialled(config.http().host(), ports.get(Broker.HTTP)) : "");
+                + (ports.containsKey(Broker.HTTP)
+                        ? "; HTTP at " + dialled(config.http().host(), ports.get(Broker.HTTP))
+                        : "");
     }
 
     /**

@@ -30,7 +30,8 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
             "org.apache.ratis.server.impl.LeaderElection");
 
     private static final Pattern PEER_HAS_CLOSED = Pattern.compile("Connection reset|Broken pipe");
-    private static final Pattern POOL_HAS_STOPPED = Pattern.compile("executor terminated|\\[(Terminated|Shutting down),");
+    private static final Pattern POOL_HAS_STOPPED =
+            Pattern.compile("executor terminated|\\[(Terminated|Shutting down),");
 
     @Override
     public FilterReply decide(ILoggingEvent event) {
@@ -82,7 +83,9 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
     /** Returns true for a callback that was due after its thread had stopped with the node. */
     private static boolean isLateTask(IThrowableProxy failure) {
         return failure.getClassName().equals(RejectedExecutionException.class.getName())
-                && POOL_HAS_STOPPED.matcher(String.valueOf(failure.getMessage())).find();
+                && POOL_HAS_STOPPED
+                        .matcher(String.valueOf(failure.getMessage()))
+                        .find();
     }
 
     /**

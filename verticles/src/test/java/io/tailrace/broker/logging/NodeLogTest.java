@@ -70,7 +70,9 @@ final class NodeLogTest {
     }
 
     private void open(String format) {
-        NodeLog.open(context, BrokerConfig.of(Map.of("node.id", "7", "log.format", format)).node());
+        NodeLog.open(
+                context,
+                BrokerConfig.of(Map.of("node.id", "7", "log.format", format)).node());
     }
 
     private List<String> lines() {
@@ -97,10 +99,20 @@ final class NodeLogTest {
 
         assertThat(lines()).hasSize(2);
         JsonObject first = new JsonObject(lines().getFirst());
-        assertThat(OffsetDateTime.parse((String) first.remove("timestamp")).getYear()).isPositive();
+        assertThat(OffsetDateTime.parse((String) first.remove("timestamp")).getYear())
+                .isPositive();
         assertThat(first)
                 .isEqualTo(JsonObject.of(
-                        "level", "INFO", "node", 7, "logger", own.getName(), "thread", Thread.currentThread().getName(), "message", message));
+                        "level",
+                        "INFO",
+                        "node",
+                        7,
+                        "logger",
+                        own.getName(),
+                        "thread",
+                        Thread.currentThread().getName(),
+                        "message",
+                        message));
         assertThat(new JsonObject(lines().getLast()).getString("stack_trace"))
                 .startsWith("java.io.IOException: outer")
                 .contains("Caused by: java.io.IOException: inner");
@@ -158,7 +170,10 @@ final class NodeLogTest {
             EventBusImpl bus = (EventBusImpl) vertx.eventBus();
             Promise<Void> write = ((ContextInternal) vertx.getOrCreateContext()).promise();
             Method create = EventBusImpl.class.getDeclaredMethod(
-                    "newSendContext", MessageImpl.class, DeliveryOptions.class, Class.forName("io.vertx.core.eventbus.impl.ReplyHandler"));
+                    "newSendContext",
+                    MessageImpl.class,
+                    DeliveryOptions.class,
+                    Class.forName("io.vertx.core.eventbus.impl.ReplyHandler"));
             create.setAccessible(true);
             Object message = bus.createMessage(true, true, "address", null, "body", null);
             write.future().onComplete((SendContext<?>) create.invoke(bus, message, new DeliveryOptions(), null));

@@ -47,7 +47,11 @@ public record NodeConfig(int id, Optional<String> rack, boolean stores, int shar
     static NodeConfig from(Settings settings) {
         int shards = settings.get(SHARDS);
         return new NodeConfig(
-                settings.get(ID), settings.get(RACK), stores(settings), shards > 0 ? shards : usualShards(), settings.get(LOG_FORMAT).equals("json"));
+                settings.get(ID),
+                settings.get(RACK),
+                stores(settings),
+                shards > 0 ? shards : usualShards(),
+                settings.get(LOG_FORMAT).equals("json"));
     }
 
     static boolean stores(Settings settings) {

@@ -76,7 +76,10 @@ final class TieredLogs {
                 remote, log.logStartOffset(), log.logEndOffset(), log::latestEpoch, log::epochAt)) {
             if (log.logEndOffset() == 0) {
                 // A topic was attached, or the replica is new.
-                LOG.info("{}: the empty local log continues the remote store at {}", log.topicPartition(), remote.endOffset());
+                LOG.info(
+                        "{}: the empty local log continues the remote store at {}",
+                        log.topicPartition(),
+                        remote.endOffset());
             } else {
                 LOG.warn(
                         "{}: the local log ends at {} and {} the remote store; it restarts at {}",

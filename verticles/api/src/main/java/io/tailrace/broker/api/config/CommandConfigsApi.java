@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
@@ -28,7 +29,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Routes config requests for a resource type that Kafka does not have, the mirror or the backup, to that feature. All
+ * Routes config requests for a resource type that Kafka does not have, such as the mirror or the backup, to that feature. All
  * other requests go to the wrapped API.
  *
  * <p>Reading the state needs DESCRIBE_CONFIGS on the cluster. Commands need ALTER_CONFIGS and ALTER, because a mirror
@@ -39,6 +40,11 @@ public record CommandConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Resource 
     /** The feature behind a resource type. Thread-safe; its futures never fail. */
     public interface Resource {
         byte type();
+
+        /** Returns the operations on the cluster that a reader needs, all of them. */
+        default Set<AclOperation> readOperations() {
+            return Set.of(AclOperation.DESCRIBE_CONFIGS);
+        }
 
         /** @param isFromNode whether another node has passed the request on */
         Future<DescribeConfigsResponseData> describe(DescribeConfigsRequestData request, boolean isFromNode);
@@ -61,7 +67,7 @@ public record CommandConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Resource 
         if (request instanceof DescribeConfigsRequestData it
                 && it.resources().size() == 1
                 && it.resources().getFirst().resourceType() == resource.type()) {
-            return new Permissions(authorizer, context).onCluster(AclOperation.DESCRIBE_CONFIGS)
+            return resource.readOperations().stream().allMatch(new Permissions(authorizer, context)::onCluster)
                     ? resource.describe(it, isFromNode(context))
                     : Future.succeededFuture(described(it, denied, List.of()));
         }
