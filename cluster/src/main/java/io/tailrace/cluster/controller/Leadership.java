@@ -53,6 +53,11 @@ final class Leadership {
             this(active, minInSync, uncleanAllowed, LeaderRacks.NONE, any -> true);
         }
 
+        /** A partition without a leader waits for a node that is known to run, because an election ends its ELR. */
+        IntPredicate electable(PartitionImage partition) {
+            return partition.leader() == PartitionImage.NO_LEADER ? active.and(heard) : active;
+        }
+
         Rules without(int node) {
             return new Rules(it -> it != node && active.test(it), minInSync, uncleanAllowed, racks, heard);
         }
@@ -120,13 +125,13 @@ final class Leadership {
 
     /**
      * Elects the preferred replica; returns empty unless it is active and in sync. A replica in a better one of the topic's
-     * {@link LeaderRacks} than the leader's takes precedence. Call this only if another replica leads.
+     * {@link LeaderRacks} than the leader's takes precedence. Call this only if the preferred replica does not lead.
      */
     static Optional<PartitionImage> preferred(PartitionImage before, Rules rules) {
         LeaderRacks racks = rules.racks();
-        int preferred = first(racks.sorted(before.replicas()), before.isr(), rules.active());
+        int preferred = first(racks.sorted(before.replicas()), before.isr(), rules.electable(before));
         return preferred == before.replicas().get(0) || racks.rank(preferred) < racks.rank(before.leader())
-                ? Optional.of(before.withLeader(preferred).after(before))
+                ? changed(before, next(before.withLeader(preferred), before.isr(), Set.of(), rules))
                 : Optional.empty();
     }
 
@@ -158,8 +163,7 @@ final class Leadership {
             trusted = reserve;
             reserve = List.of();
         }
-        IntPredicate electable =
-                before.leader() == PartitionImage.NO_LEADER ? rules.active().and(rules.heard()) : rules.active();
+        IntPredicate electable = rules.electable(before);
         boolean isUnclean = false;
         if (isr.stream().noneMatch(rules.active()::test)) {
             int successor = first(replicas, trusted, rules.active());

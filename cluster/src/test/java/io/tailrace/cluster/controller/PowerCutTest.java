@@ -4,6 +4,7 @@ package io.tailrace.cluster.controller;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.metadata.ControllerRequest.BrokerHeartbeat;
+import io.tailrace.cluster.metadata.ControllerRequest.ElectLeaders;
 import io.tailrace.cluster.metadata.ControllerRequest.NewTopic;
 import io.tailrace.cluster.metadata.ControllerRequest.RegisterBroker;
 import io.tailrace.cluster.metadata.Incarnation;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -92,6 +94,18 @@ final class PowerCutTest {
 
         assertThat(harness.partition().leader()).isEqualTo(3);
         assertThat(harness.partition().elr()).isEmpty();
+    }
+
+    @Test
+    void aPreferredElectionWaitsForANodeThatIsKnownToRun() {
+        harness.place(2, 3, 2, 1);
+        cutPower();
+        restart(1, true);
+
+        harness.ask(new ElectLeaders(false, Optional.of(List.of(new TopicPartition("t", 0)))));
+
+        assertThat(harness.partition().leader()).isEqualTo(PartitionImage.NO_LEADER);
+        assertThat(harness.partition().elr()).containsExactly(1);
     }
 
     @Test
