@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Decides which node gets a {@link Demotion}, from the health that the nodes report.
@@ -123,10 +124,15 @@ final class Demotions {
                 .filter(it -> brokenLinks(it, nodes) > 0)
                 .max(Comparator.<Integer>comparingLong(it -> brokenLinks(it, nodes))
                         .thenComparing(Comparator.naturalOrder()));
-        int slow = nodes.stream().filter(it -> isSlow(it, nodes, 1)).findFirst().orElse(NO_NODE);
+        // The time counts while a node is fenced too. A very slow disk seems to hang now and then, and would otherwise
+        // return to the ISRs each time.
+        int slow = Stream.concat(nodes.stream(), reports.keySet().stream().sorted())
+                .filter(it -> isSlow(it, nodes, 1))
+                .findFirst()
+                .orElse(NO_NODE);
         if (cutOff.isPresent()) {
             demote(cutOff.get(), Demotion.BROKEN_LINK, draft);
-        } else if (hasLasted(slow, nowMs)) {
+        } else if (hasLasted(slow, nowMs) && nodes.contains(slow)) {
             demote(slow, Demotion.SLOW_DISK, draft);
         }
     }

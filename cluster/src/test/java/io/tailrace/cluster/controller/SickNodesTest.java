@@ -12,9 +12,11 @@ import io.tailrace.cluster.metadata.ControllerRequest.BrokerHeartbeat;
 import io.tailrace.cluster.metadata.Demotion;
 import io.tailrace.cluster.metadata.NodeHealth;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +33,7 @@ class SickNodesTest {
     private static final long A_WHILE_MS = 2 * Demotions.PERIOD_MS;
 
     private final Map<Integer, NodeHealth> health = new HashMap<>();
+    private final Set<Integer> withdrawn = new HashSet<>();
     private ControllerHarness harness;
 
     @BeforeEach
@@ -109,6 +112,19 @@ class SickNodesTest {
         health.clear();
         pass(A_WHILE_MS);
         assertThat(demotion(3)).isEmpty();
+    }
+
+    @Test
+    void demotesANodeAtOnceThatReturnsWithASlowDisk() {
+        health.put(3, SLOW);
+        withdrawn.add(3);
+        pass(A_WHILE_MS);
+        assertThat(harness.broker(3).fenced()).isTrue();
+
+        withdrawn.clear();
+        pass(2_000);
+
+        assertThat(demotion(3)).contains(Demotion.SLOW_DISK);
     }
 
     @Test
@@ -208,7 +224,7 @@ class SickNodesTest {
                 node,
                 harness.broker(node).epoch(),
                 harness.published().version(),
-                false,
+                withdrawn.contains(node),
                 false,
                 CURRENT_RELEASE,
                 Optional.empty(),
