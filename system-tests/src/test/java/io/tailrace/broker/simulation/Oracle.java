@@ -269,7 +269,9 @@ final class Oracle {
                     replica != null && replica.process.equals(partition.leadersByEpoch.get(image.leaderEpoch()));
             if (damagedHosts.contains(id)
                     && !isLeading
-                    && (image.leader() == id || image.leader() == PartitionImage.NO_LEADER)) {
+                    && (image.leader() == id
+                            || image.leader() == PartitionImage.NO_LEADER
+                            || image.elr().contains(id))) {
                 continue; // recovery may have cut its log, and it compares that with the others before it leads
             }
             // The controller learns of a crash only when the node registers again.
