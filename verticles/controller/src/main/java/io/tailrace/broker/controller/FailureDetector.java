@@ -83,6 +83,7 @@ public final class FailureDetector implements Lease {
     private volatile long expiresMs = LeaseHolder.NEVER;
     private volatile int roundsWithoutLease;
     private volatile boolean isWithdrawn;
+    private volatile boolean isHandingOver;
     private volatile Optional<Demotion> demotion = Optional.empty();
 
     /** @param heartbeatMs the interval of heartbeats; an operator who raises it also gets a more patient detector */
@@ -153,6 +154,10 @@ public final class FailureDetector implements Lease {
 
     @Override
     public boolean isHeld() {
+        return !isHandingOver && isGranted();
+    }
+
+    private boolean isGranted() {
         return isAlone() || SteadyClock.nowMs() < expiresMs;
     }
 
@@ -163,7 +168,7 @@ public final class FailureDetector implements Lease {
 
     @Override
     public boolean isLost() {
-        return (isWithdrawn || roundsWithoutLease >= LOST_ROUNDS) && !isHeld();
+        return (isWithdrawn || roundsWithoutLease >= LOST_ROUNDS) && !isGranted();
     }
 
     /** Returns true while this node has given up all its roles, because a disk hangs. */
@@ -190,12 +195,21 @@ public final class FailureDetector implements Lease {
         return new NodeHealth(latency.typicalMs(), unreachable);
     }
 
+    /**
+     * Suspends the lease until the controller accepts a heartbeat. Called before a request to stop, because its
+     * successors may lead before this node learns that the controller has agreed.
+     */
+    void handOver() {
+        isHandingOver = true;
+    }
+
     /** Called when the controller has accepted a heartbeat, and this node has applied the metadata of that moment. */
     void accepted(LeaseHolder.Accepted accepted) {
+        isHandingOver = false;
         if (accepted.term() == 0 && images.image().controllerId() == nodeId && !hearsMajority()) {
             return; // a controller accepts its own heartbeats even when it is cut off
         }
-        boolean wasHeld = isHeld();
+        boolean wasHeld = isGranted();
         boolean isNewTerm = accepted.term() != holder.heartbeat().term();
         holder.accepted(accepted);
         expiresMs = holder.expiresMs(voters);
@@ -277,7 +291,7 @@ public final class FailureDetector implements Lease {
 
     private void checkLease() {
         int before = roundsWithoutLease;
-        roundsWithoutLease = isHeld() ? 0 : Math.min(LOST_ROUNDS, before + 1);
+        roundsWithoutLease = isGranted() ? 0 : Math.min(LOST_ROUNDS, before + 1);
         if (roundsWithoutLease == LOST_ROUNDS && before < LOST_ROUNDS && !isWithdrawn) {
             LOG.info("node={} has lost its lease: it cannot reach the controller and a majority of the voters", nodeId);
         } else if (roundsWithoutLease == 0 && before == LOST_ROUNDS) {

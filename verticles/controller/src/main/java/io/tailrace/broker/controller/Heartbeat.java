@@ -195,6 +195,9 @@ final class Heartbeat {
         if (stopped) {
             return;
         }
+        if (wantShutdown) {
+            detector.ifPresent(FailureDetector::handOver);
+        }
         BrokerHeartbeat beat = new BrokerHeartbeat(
                 nodeId,
                 brokerEpoch,
