@@ -6,9 +6,11 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * How tests start a JVM of its own: on what Maven has packaged, with an archive of its classes, loaded and linked, as the launcher has one (docs/decisions/0016).
@@ -17,8 +19,11 @@ import java.util.concurrent.TimeUnit;
  */
 public final class NodeJvm {
 
+    private static final String QUICK_COMPILER = "-XX:TieredStopAtLevel=1";
+    private static final String AOT_CACHE = "-XX:AOTCache=";
+
     /** The JVM flags of a test node, unless the test is about the heap. Tests are too short to profit from the optimizing compiler. */
-    public static final List<String> SMALL = List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
+    public static final List<String> SMALL = List.of("-Xmx256m", "-XX:+UseSerialGC", QUICK_COMPILER);
 
     /** The jar that the build has packaged before the tests. Other jars in its directory may be stale. */
     private static final String PACKAGED = System.getProperty("tailrace.test.jar", "");
@@ -70,6 +75,19 @@ public final class NodeJvm {
         return command;
     }
 
+    /**
+     * Puts the tests' class archive where a launcher looks for its own, and returns the JVM flags that it needs. Without
+     * an archive, nothing is copied.
+     */
+    public static List<String> lendArchive(Path target) throws IOException {
+        for (String flag : PACKAGED.isEmpty() ? List.<String>of() : archive()) {
+            if (flag.startsWith(AOT_CACHE)) {
+                Files.copy(Path.of(flag.substring(AOT_CACHE.length())), target, StandardCopyOption.REPLACE_EXISTING);
+            }
+        }
+        return Stream.concat(ACCESS.stream(), Stream.of(QUICK_COMPILER)).toList();
+    }
+
     private static String java() {
         return Path.of(System.getProperty("java.home"), "bin", "java").toString();
     }
@@ -98,7 +116,7 @@ public final class NodeJvm {
             List<String> flags = new ArrayList<>(QUICK_START);
             flags.addAll(
                     isAot
-                            ? List.of("-XX:AOTCache=" + file, "-XX:-AOTReplayTraining", "-Xlog:aot*=off")
+                            ? List.of(AOT_CACHE + file, "-XX:-AOTReplayTraining", "-Xlog:aot*=off")
                             : List.of("-XX:SharedArchiveFile=" + file));
             return flags;
         } catch (IOException e) {

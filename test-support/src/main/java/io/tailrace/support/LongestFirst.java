@@ -10,13 +10,22 @@ import org.junit.jupiter.api.ClassOrdererContext;
 /** Starts the longest test classes first, so that none of them runs alone at the end. The other classes keep their order. */
 public final class LongestFirst implements ClassOrderer {
 
-    /** The slowest classes that {@code .ci/run} lists. The second to fourth need no {@code NodeJvm}, which first records its archive. */
+    /** The slowest classes that {@code .ci/run} lists. The console and the tutorial need no {@code NodeJvm}, which first records its archive. */
     private static final List<String> LONGEST = List.of(
+            "SimulationTest",
+            "PlantedMistakesTest",
             "ShareChaosIT",
             "ConsolePagesIT",
             "TutorialIT",
             "ConsoleRecordsIT",
             "ChaosIT",
+            "GuidesIT",
+            "RunbooksIT",
+            "SharedAddressIT",
+            "StreamsConformanceIT",
+            "RemovedNodesIT",
+            "ClusterSlipsIT",
+            "SlipsIT",
             "EverythingIT",
             "ShareMeasuresIT",
             "TieredStorageIT",
@@ -29,6 +38,8 @@ public final class LongestFirst implements ClassOrderer {
             "ReplicationIT",
             "ClusterIT",
             "RollingIT",
+            "ReadsDuringRestartsIT",
+            "GatewayGuideIT",
             "ReactiveGroupsIT",
             "BackupFaultsIT",
             "MirrorFaultsIT",

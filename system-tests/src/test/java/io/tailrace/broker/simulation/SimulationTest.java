@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -31,8 +30,8 @@ class SimulationTest {
 
     private static final int QUICK_SEEDS = ALL ? 14 : 4;
 
-    /** Each change of the broker changes all traces, so a mistake needs many chances. The search ends at the first hit. */
-    private static final int MAX_SEEDS_FOR_A_MISTAKE = 300;
+    /** Each change of the broker changes all traces, so a situation needs many chances. The search ends at the first hit. */
+    private static final int MAX_SEEDS_FOR_A_SITUATION = 300;
 
     private static final Simulator SIMULATOR = new Simulator();
 
@@ -107,7 +106,7 @@ class SimulationTest {
         "OVERLOAD, " + Situations.SMALL_WINDOW,
     })
     void survivesASituationThatOnceFailed(Scenario.Kind kind, String situation) {
-        boolean isReached = LongStream.rangeClosed(1, MAX_SEEDS_FOR_A_MISTAKE).anyMatch(seed -> {
+        boolean isReached = LongStream.rangeClosed(1, MAX_SEEDS_FOR_A_SITUATION).anyMatch(seed -> {
             Report report = SIMULATOR.run(new Scenario(kind, seed, 20_000, Mistake.NONE), directory);
             assertThat(report.violations()).as(() -> describe(report)).isEmpty();
             return report.counts().containsKey(situation);
@@ -147,47 +146,6 @@ class SimulationTest {
 
     private static final class SecondCopy {
         static final Simulator SIMULATOR = new Simulator();
-    }
-
-    @Tag("cluster")
-    @ParameterizedTest(name = "{0}")
-    @CsvSource({
-        "ACKNOWLEDGEMENT_BEFORE_SYNC, TOO_FEW_DISKS|INCOMPLETE_REPLICA",
-        "LOST_TRANSACTION_MARKER, NO_PROGRESS: a transaction|TORN_TRANSACTION|PHANTOM_READ|LOST_WRITE|UNSEEN_WRITE",
-        "NO_BACK_PRESSURE, COLLAPSE",
-        "ACKNOWLEDGEMENT_BEFORE_REPLICATION, UNCOMMITTED_ACKNOWLEDGEMENT",
-        "FETCH_BEFORE_SYNC, TOO_FEW_DISKS|INCOMPLETE_REPLICA",
-        "IGNORED_MIN_IN_SYNC, TOO_FEW_DISKS|INCOMPLETE_REPLICA",
-        "TRUNCATION_TO_HIGH_WATERMARK, INCOMPLETE_REPLICA",
-        "NO_DIVERGENCE_CHECK, DIVERGENT_COMMIT|LOG_DIVERGENCE",
-        "HIGH_WATERMARK_BEFORE_DIVERGENCE, DIVERGENT_COMMIT|LOST_COMMIT",
-        "EXPANSION_BELOW_EPOCH_START, INCOMPLETE_REPLICA",
-        "SHRINK_BEFORE_COMMIT, TOO_FEW_DISKS|INCOMPLETE_REPLICA",
-        "CRASH_TAKEN_FOR_CLEAN_STOP, TWO_LEADERS|INCOMPLETE_REPLICA",
-        "LEADERSHIP_BEFORE_REGISTRATION, TWO_LEADERS",
-        "DELETION_BY_OLD_IMAGE, INCOMPLETE_REPLICA",
-        "RECOPY_WHILE_ELIGIBLE, INCOMPLETE_REPLICA",
-        "PIPELINED_FETCH_TAKEN_FOR_SYNC, TOO_FEW_DISKS|INCOMPLETE_REPLICA",
-        "REVOCATIONS_OF_AN_EMPTY_READ, REVOKED_TOKEN",
-        "UNCHECKED_COORDINATOR_BATCH, WRONG_OFFSET",
-        "RETENTION_BY_WALL_CLOCK, NO_PROGRESS: retention",
-        "VOTERS_IN_ONE_RACK, NO_PROGRESS: the loss of one rack.*the voters",
-        "GAP_TAKEN_FOR_DELETION, DELETED_RECORDS",
-        "MARKERS_LEFT_TO_AN_OLD_EPOCH, NO_PROGRESS",
-        "UNSAVED_ABORTED_TRANSACTION, PHANTOM_READ",
-        "FENCING_ERROR_FOR_ALL, member.* got INVALID_PRODUCER_EPOCH",
-        "ENTRY_OF_AN_EARLIER_TERM, node . has stopped by itself",
-        "UNNOTICED_ELECTION, NO_PROGRESS",
-    })
-    void findsAPlantedMistake(Mistake mistake, String rules) {
-        List<String> violations = LongStream.rangeClosed(1, MAX_SEEDS_FOR_A_MISTAKE)
-                .mapToObj(seed -> SIMULATOR.run(Scenario.of(seed, mistake), directory))
-                .flatMap(report -> report.violations().stream())
-                .filter(violation -> violation.matches("(?s)(" + rules + ").*"))
-                .limit(1)
-                .toList();
-
-        assertThat(violations).as("violations of " + rules).isNotEmpty();
     }
 
     /** Saves the log of a failed run, and says how to repeat it. */

@@ -52,6 +52,7 @@ public final class Guide implements AutoCloseable {
         this.installation = Installation.unpack();
         ProcessBuilder builder = installation.asUser("bash").redirectErrorStream(true);
         builder.environment().remove("XDG_CONFIG_HOME");
+        builder.environment().put("TAILRACE_JVM_OPTS", installation.startQuickly());
         builder.environment().put("TAILRACE_SERVER", "localhost:" + port(9092));
         this.shell = builder.redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
         send("top=$PWD; PATH=$top/bin:$PATH; mkdir reader printed; cd reader; HOME=$PWD");

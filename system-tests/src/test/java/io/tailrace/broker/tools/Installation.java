@@ -3,6 +3,7 @@ package io.tailrace.broker.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.NodeJvm;
 import io.tailrace.support.Golden;
 import java.io.IOException;
 import java.nio.file.FileVisitOption;
@@ -41,15 +42,16 @@ final class Installation implements AutoCloseable {
             copy(Golden.REPOSITORY.resolve(part), installation.home.resolve(part));
         }
         Files.delete(installation.home.resolve("bin/build"));
-        Files.copy(BUILT.resolve("tailrace.jar"), installation.home.resolve("tailrace.jar"));
+        Files.copy(
+                BUILT.resolve("tailrace.jar"),
+                installation.home.resolve("tailrace.jar"),
+                StandardCopyOption.COPY_ATTRIBUTES);
         copy(BUILT.resolve("lib"), installation.home.resolve("lib"));
         copy(BUILT.resolve("kafka-tools"), installation.home.resolve("kafka-tools"));
         // The JVM passes over an archive that it cannot read. With one there, none is made in the background of the
         // test.
         for (String archive : List.of("tailrace", "tailrace-commands")) {
-            Path none = installation.home.resolve(archive + "-" + System.getProperty("java.runtime.version") + ".aot");
-            Files.writeString(none, "no archive");
-            Files.setLastModifiedTime(none, Files.getLastModifiedTime(installation.home.resolve("tailrace.jar")));
+            installation.markAsCurrent(Files.writeString(installation.archive(archive), "no archive"));
         }
         if (installation.isRoot) {
             assertThat(new ProcessBuilder("chown", "-R", "65534:65534", root.toString())
@@ -58,6 +60,21 @@ final class Installation implements AutoCloseable {
                     .isZero();
         }
         return installation;
+    }
+
+    /** Lets nodes start from the tests' class archive, with a quarter of the CPU. Returns the JVM flags that they need. */
+    String startQuickly() throws IOException {
+        List<String> flags = NodeJvm.lendArchive(archive("tailrace"));
+        markAsCurrent(archive("tailrace"));
+        return String.join(" ", flags);
+    }
+
+    private Path archive(String name) {
+        return home.resolve(name + "-" + System.getProperty("java.runtime.version") + ".aot");
+    }
+
+    private void markAsCurrent(Path archive) throws IOException {
+        Files.setLastModifiedTime(archive, Files.getLastModifiedTime(home.resolve("tailrace.jar")));
     }
 
     Path home() {
