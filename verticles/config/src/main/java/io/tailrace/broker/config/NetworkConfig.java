@@ -140,7 +140,8 @@ public record NetworkConfig(
     static NetworkConfig from(Settings settings, List<ListenerAddress> listeners) {
         Map<String, Integer> ofListeners = new HashMap<>();
         for (ListenerAddress listener : listeners) {
-            settings.own(listener.name(), MAX_CONNECTIONS).ifPresent(max -> ofListeners.put(listener.name(), max));
+            settings.ownIfValid(listener.name(), MAX_CONNECTIONS)
+                    .ifPresent(max -> ofListeners.put(listener.name(), max));
             settings.get(listener, CREATION_RATE); // only checks it: the quotas read it for each connection
         }
         long queued = settings.get(QUEUED_MAX);

@@ -69,6 +69,16 @@ final class Settings {
         return explicit(key.named("listener.name." + listener.toLowerCase(Locale.ROOT) + "." + key.name()));
     }
 
+    /** Like {@link #own}, for a key that earlier releases ignored. An invalid value must not stop a node that they started. */
+    <T> Optional<T> ownIfValid(String listener, Key<T> key) {
+        int before = problems.size();
+        Optional<T> value = own(listener, key);
+        if (problems.size() > before && !problems.getLast().contains(" from " + ConfigLoader.AT_RUN_TIME)) {
+            warning(problems.removeLast() + "; ignoring it");
+        }
+        return value;
+    }
+
     /** Returns the text that is in effect for a key that has been read, or an empty string if no layer sets it. */
     String text(String name) {
         return substitutes.getOrDefault(

@@ -218,6 +218,12 @@ class KafkaKeysComparisonTest {
                 .hasMessageContaining("must be a whole number");
     }
 
+    @Test
+    void aLimitThatEarlierReleasesIgnoredOnlyWarnsIfItIsInvalid() {
+        assertThat(load(PREFIX + "max.connections", "many").warnings())
+                .anyMatch(line -> line.contains("must be a whole number") && line.endsWith("ignoring it"));
+    }
+
     private static boolean isIdle(String name, BrokerConfig config) {
         return config.warnings().stream()
                 .anyMatch(line -> line.startsWith(name + " ") && line.contains("does nothing"));
