@@ -62,6 +62,10 @@ import org.jspecify.annotations.Nullable;
 public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEffect<T>> {
 
     private static final short ACKS_ALL = -1;
+
+    /** A leader that has committed records this recently is not cut off, even if overload has cost it its lease. */
+    private static final long MAX_COMMIT_GAP_MS = 3_000;
+
     private static final ReplicaSet NONE = new ReplicaSet(-1, -1, List.of(), List.of(), 1, Map.of());
 
     private final int nodeId;
@@ -93,6 +97,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
 
     private boolean hasLease = true;
     private boolean isCutOff;
+    private long lastCommitMs = Long.MIN_VALUE / 2;
 
     private long epochStartOffset;
     private long durableEndOffset;
@@ -286,7 +291,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             case LeaderEvent.WriteFailed<T> failed -> onWriteFailed(failed);
             case LeaderEvent.Expired<T> expired -> refuseWaiting(expired.ticket(), Errors.REQUEST_TIMED_OUT);
             case LeaderEvent.LeaseChanged<T> changed -> onLeaseChanged(changed.isHeld());
-            case LeaderEvent.Abandoned<T> abandoned -> onAbandoned(abandoned.ticket());
+            case LeaderEvent.Abandoned<T> abandoned -> onAbandoned(abandoned.ticket(), nowMs);
             case LeaderEvent.Realigned<T> realigned -> onRealigned(realigned.logEndOffset(), nowMs);
         };
     }
@@ -342,8 +347,8 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     }
 
     /** A sole replica cannot be replaced, so its appends only wait for the disk. */
-    private List<LeaderEffect<T>> onAbandoned(T ticket) {
-        if (hasLease || followers.isEmpty()) {
+    private List<LeaderEffect<T>> onAbandoned(T ticket, long nowMs) {
+        if (hasLease || followers.isEmpty() || nowMs - lastCommitMs < MAX_COMMIT_GAP_MS) {
             return List.of();
         }
         List<LeaderEffect<T>> effects = refuseWaiting(ticket, Errors.NOT_LEADER_OR_FOLLOWER);
@@ -625,6 +630,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         if (highWatermark.advanceTo(committed)) {
             effects.add(new LeaderEffect.AdvanceHighWatermark<>(committed));
             isCutOff = false;
+            lastCommitMs = nowMs;
             if (!hasLease) {
                 acknowledgeAcksOne(effects);
             }

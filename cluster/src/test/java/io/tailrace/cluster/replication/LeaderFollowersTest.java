@@ -73,6 +73,20 @@ class LeaderFollowersTest {
     }
 
     @Test
+    void abandonsNoAppendWhileItStillCommits() {
+        elect(0, List.of(1, 2), 0);
+        step(new LeaderEvent.LeaseChanged<>(false));
+        step(new Staged<>("a", ALL, 5));
+        append(5);
+        fetch(2, 3);
+
+        assertThat(step(new LeaderEvent.Abandoned<>("a"))).isEmpty();
+        nowMs += 3_000;
+        assertThat(step(new LeaderEvent.Abandoned<>("a")))
+                .containsExactly(new LeaderEffect.Refuse<>("a", Errors.NOT_LEADER_OR_FOLLOWER));
+    }
+
+    @Test
     void waitsForItsOwnDiskToo() {
         elect(0, List.of(1, 2), 0);
         step(new Staged<>("a", ALL, 3));

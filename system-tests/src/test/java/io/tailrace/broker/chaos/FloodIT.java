@@ -16,6 +16,7 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
@@ -33,7 +34,8 @@ class FloodIT {
     private static final int PRODUCERS = Integer.getInteger("tailrace.flood.producers", 12);
 
     @Test
-    void storesEachRecordOnceAndKeepsAllLeadersAndReplicas(@TempDir Path directory) throws Exception {
+    void storesEachRecordOnceAndKeepsAllLeadersAndReplicas(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
+            throws Exception {
         try (ClusterProcesses cluster = new ClusterProcesses(directory, 3)) {
             for (int node = 1; node <= 3; node++) {
                 cluster.start(node, "log.retention.check.interval.ms", "2000", "cluster.tls", "off");
