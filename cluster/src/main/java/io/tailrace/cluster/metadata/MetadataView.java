@@ -23,7 +23,12 @@ public interface MetadataView {
      * lacks may exist.
      */
     default boolean isCurrent() {
-        return true;
+        return lease().isHeld();
+    }
+
+    /** Returns this node's lease. */
+    default Lease lease() {
+        return () -> true;
     }
 
     /** Returns the progress of replica moves that the controller reported last, or empty if no replica has to move. */

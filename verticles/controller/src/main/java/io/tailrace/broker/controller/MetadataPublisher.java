@@ -44,8 +44,8 @@ public final class MetadataPublisher implements MetadataView {
     }
 
     @Override
-    public boolean isCurrent() {
-        return lease.isHeld();
+    public Lease lease() {
+        return lease;
     }
 
     void lease(Lease source) {

@@ -214,6 +214,12 @@ final class ShareFetcher {
         }
         stopWaitingForMore();
         shares.forEach(share -> share.leave(this));
+        if (handouts.isEmpty() && services.metadata().lease().isLost()) {
+            // A successor may have records, and a member looks for it only after an error.
+            for (int index = 0; index < shares.size(); index++) {
+                handouts.add(Handout.refused(index, Errors.NOT_LEADER_OR_FOLLOWER));
+            }
+        }
         ShareLimits limits =
                 shares.isEmpty() ? ShareLimits.DEFAULT : shares.get(0).limits();
         answer.accept(this, new ShareCall.Fetched(limits.lockMs(), handouts));
