@@ -56,6 +56,16 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reaches no controller; check that a majority of the voters runs"
 
+      # The problems of tailrace status that have no alert of their own.
+      - alert: TailraceProblem
+        expr: |
+          max by (job, namespace, tailrace_cluster, code, severity) (tailrace_problems{code=~
+            "cluster-conflict|disk-hung|disk-failed|disk-full|disk-slow|link-broken|node-unreachable|log-corrupt|tokens-rejected|certificate-expired|certificate-expiring"
+          }) > 0
+        for: 2m
+        annotations:
+          summary: "tailrace status reports {{ $labels.code }}; see docs/operations/problems.md#{{ $labels.code }}"
+
       - alert: TailracePartitionsUnderReplicated
         expr: max by (job, namespace, tailrace_cluster) (tailrace_cluster_partitions_under_replicated) > 0
         for: 10m

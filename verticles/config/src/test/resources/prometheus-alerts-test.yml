@@ -25,6 +25,22 @@ tests:
     promql_expr_test:
       - {eval_time: 25m, expr: ALERTS, exp_samples: []}
 
+  - name: a problem fires once for its cluster, with its code and severity
+    interval: 1m
+    input_series:
+      - series: tailrace_problems{job="tailrace", tailrace_cluster="shop", instance="a", code="disk-slow", severity="warning"}
+        values: 0 1x10
+      - series: tailrace_problems{job="tailrace", tailrace_cluster="shop", instance="b", code="disk-slow", severity="warning"}
+        values: 0 1x10
+      - series: tailrace_problems{job="tailrace", tailrace_cluster="shop", instance="a", code="node-stopped", severity="warning"}
+        values: 0 1x10
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: TailraceProblem
+        exp_alerts:
+          - exp_labels: {severity: warning, job: tailrace, tailrace_cluster: shop, code: disk-slow}
+            exp_annotations: {summary: "tailrace status reports disk-slow; see docs/operations/problems.md#disk-slow"}
+
   - name: a rolling restart fires nothing
     interval: 1m
     input_series:

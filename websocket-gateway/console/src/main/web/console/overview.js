@@ -7,6 +7,7 @@ import { badge, button, copy, scrolls, tile } from './controls.js';
 import { h, put, refresh } from './dom.js';
 import { count, duration, minute, plural, short, size } from './format.js';
 import { whyBehind } from './groups.js';
+import { problemsCard, timelineCard } from './health.js';
 import { mirrorCard } from './mirror.js';
 import { may, mayCreateTopics } from './permissions.js';
 import { tieringCard } from './tiering.js';
@@ -20,7 +21,6 @@ const REASONS = 3;
 export async function overview(page) {
   page.trail(['Overview']);
   const tiles = h('div', { class: 'tiles overview' });
-  const overload = h('div', { role: 'status' });
   const late = h('div');
   const largest = h('tbody');
   const topics = h('section', { class: 'card' }, h('header', null, h('h2', null, 'Largest topics'), h('a', { href: '#/topics' }, 'All topics')),
@@ -31,11 +31,17 @@ export async function overview(page) {
   let pages = null;
   let found = null;
   let groups = null;
-  put(page.main, h('h1', { class: 'unseen' }, 'Overview'), tiles, overload, late, mirrorCard(page), nodes ? nodes.elements : topics, may('describe-configs') && backupCard(page), may('describe-configs') && tieringCard(page));
+  let states = new Map();
+  const problems = nodes && problemsCard(page, (status) => {
+    states = new Map(status.nodes.map((one) => [one.node, one.state]));
+    if (cluster) nodes.draw(cluster, states);
+    draw();
+  });
+  put(page.main, h('h1', { class: 'unseen' }, 'Overview'), tiles, problems, late, mirrorCard(page), nodes ? nodes.elements : topics, may('describe-configs') && backupCard(page), may('describe-configs') && tieringCard(page), nodes && timelineCard(page));
 
   function draw() {
     refresh(tiles,
-      cluster ? nodeTiles(cluster, pages) : found && !nodes && tile('Topics', short(found.total), 'that you may see'),
+      cluster ? nodeTiles(cluster, pages, states) : found && !nodes && tile('Topics', short(found.total), 'that you may see'),
       groups && (groups.behind > 0
         ? tile('Groups', short(groups.behind), h('a', { href: '#/groups' }, groups.behind === 1 ? 'falls behind' : 'fall behind'), 'warn')
         : tile('Groups', short(groups.total), groups.total === 0 ? 'none yet' : 'none falls behind')));
@@ -44,15 +50,13 @@ export async function overview(page) {
   if (nodes) {
     page.every(2_000, async () => {
       cluster = await api('cluster', { signal: page.signal });
-      nodes.draw(cluster);
+      nodes.draw(cluster, states);
       draw();
     });
-    // A node that hangs delays the request above, and is a reason for overload.
+    // A node that hangs delays the request above.
     page.every(2_000, async () => {
       await api('traffic', { query: { points: 152 }, signal: page.signal });
       nodes.drawTraffic();
-      refresh(overload, answering().filter((it) => it.traffic?.overload).map(({ node, traffic }) => h('section', { class: 'card' },
-        h('p', { class: 'why' }, badge('at its limit', 'warn'), ` Node ${node} slows producers down: ${traffic.overload.reason}.`))));
       draw();
     });
     page.every(5_000, async () => {
@@ -92,7 +96,6 @@ function nodeParts(topics) {
   });
   const brokers = h('tbody');
   const moves = h('div');
-  const racks = h('div', { role: 'status' });
   const crossing = h('div');
   const disks = h('div', { class: 'disks' });
   const start = h('div');
@@ -105,7 +108,7 @@ function nodeParts(topics) {
       scrolls('Brokers', h('table', null,
         h('thead', null, h('tr', null, h('th', null, 'Node'), h('th', { class: 'minor' }, 'Address'), h('th', { class: 'number' }, 'Leads'), h('th', { class: 'number minor' }, 'In sync'), h('th', { class: 'number minor' }, 'Stored'), h('th', { class: 'minor' }, 'Rack'), h('th', null, 'State'))),
         brokers)),
-      moves, racks),
+      moves),
     crossing,
     h('div', { class: 'halves' }, h('section', { class: 'card' }, h('header', null, h('h2', null, 'Disks')), disks), topics),
   ];
@@ -118,7 +121,7 @@ function nodeParts(topics) {
     refresh(whose, answering().length > 1 && `Several nodes answer at this address. The charts show node ${node}.`);
   }
 
-  function draw(cluster) {
+  function draw(cluster, states) {
     const isBalanced = answering().length > 1;
     refresh(brokers, cluster.brokers.map((one) => h('tr', null,
       h('td', null, h('b', null, one.id), ' ', one.controller && badge('controller', 'accent'), ' ', one.id === cluster.node && !isBalanced && badge('this node'), ' ', one.stateless && badge('no data')),
@@ -127,10 +130,9 @@ function nodeParts(topics) {
       h('td', { class: 'number minor' }, short(one.inSync), h('span', { class: 'muted' }, ` of ${short(one.replicas)}`)),
       h('td', { class: 'number minor' }, one.bytes === null ? '–' : size(one.bytes)),
       h('td', { class: 'minor' }, one.rack ?? h('span', { class: 'muted' }, 'none')),
-      h('td', null, one.fenced ? badge(one.awaySince ? `away since ${minute(one.awaySince)}` : 'away', 'bad') : one.reached ? badge('in service', 'good') : badge('not reached', 'warn'),
+      h('td', null, one.fenced ? badge(one.awaySince ? `away since ${minute(one.awaySince)}` : 'away', 'bad') : stateBadge(one, states),
         ' ', SCALING[one.scaling] && badge(SCALING[one.scaling], 'accent')))));
     refresh(moves, cluster.moves && movesLeft(cluster.moves));
-    refresh(racks, (cluster.rackWarnings ?? []).map((warning) => h('p', { class: 'why' }, badge('racks', 'warn'), ` ${warning}`)));
     refresh(disks, cluster.directories.map((one) => h('div', { class: `disk ${one.away ? 'away' : ''}` },
       h('div', null, h('span', { class: 'mono path' }, cluster.brokers.length > 1 && h('b', null, `node ${one.node} `), one.path), one.online ? h('span', { class: 'muted' }, `${size(one.usableBytes)} free of ${size(one.totalBytes)}`) : badge(one.away ? 'away' : 'offline', 'bad')),
       one.online && meter(`Used of ${one.path}`, 1 - one.usableBytes / one.totalBytes),
@@ -140,6 +142,19 @@ function nodeParts(topics) {
   }
 
   return { elements, draw, drawTraffic };
+}
+
+/** Returns the state of a node that is not fenced, if the status shows that it is sick. */
+function sickness(broker, states) {
+  const state = states.get(broker.id);
+  // The two responses differ in age, and the list of brokers says which are fenced.
+  return ['up', 'down', 'stopped'].includes(state) ? undefined : state;
+}
+
+function stateBadge(broker, states) {
+  const state = sickness(broker, states);
+  if (state) return badge(state, 'warn');
+  return broker.reached ? badge('in service', 'good') : badge('not reached', 'warn');
 }
 
 /** The bytes that one node has exchanged with other racks, by cause. */
@@ -167,10 +182,10 @@ function shownTraffic() {
   return answering().find((it) => it.traffic)?.traffic ?? { points: [] };
 }
 
-function nodeTiles(cluster, pages) {
+function nodeTiles(cluster, pages, states) {
   const last = shownTraffic().points.at(-1);
   const { node, startedMs } = answering().find((it) => it.cluster)?.cluster ?? cluster;
-  const online = cluster.brokers.filter((one) => !one.fenced).length;
+  const online = cluster.brokers.filter((one) => !one.fenced && !sickness(one, states)).length;
   return [
     tile('Brokers', online, online === cluster.brokers.length ? 'all in service' : `of ${cluster.brokers.length}`, online < cluster.brokers.length && 'bad'),
     tile('Topics', short(cluster.topics - cluster.internalTopics), [short(cluster.partitions), ` ${plural(cluster.partitions, 'partition')}`]),

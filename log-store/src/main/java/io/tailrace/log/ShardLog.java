@@ -566,4 +566,12 @@ public final class ShardLog implements AutoCloseable {
             logDir.fail(e); // without the clean-shutdown marker, the next start runs recovery
         }
     }
+
+    /** Returns the directories that are offline for this shard. */
+    public List<Path> offlineDirectories() {
+        return logDirs.stream()
+                .filter(it -> it.fault() != null)
+                .map(LogDirectory::path)
+                .toList();
+    }
 }

@@ -26,6 +26,12 @@ class DiskSpaceIT {
             HttpResponse<String> ready = Http.get("http://localhost:" + node.httpPort() + "/readyz");
             assertThat(ready.statusCode()).isEqualTo(200);
             assertThat(ready.body()).startsWith("ok, but only ").contains("log.dir.min.free.bytes", dir.toString());
+            String web = "http://localhost:" + node.httpPort();
+            assertThat(Http.get(web + "/v1/admin/status").body())
+                    .contains("\"status\":\"critical\"", "\"code\":\"disk-full\"");
+            assertThat(Http.get(web + "/v1/admin/events").body()).contains("disk-full has begun: node 1: only ");
+            assertThat(Http.get(web + "/metrics").body())
+                    .contains("tailrace_problems{code=\"disk-full\",severity=\"critical\"} 1.0");
             try (KafkaProducer<String, String> producer = new KafkaProducer<>(
                     Map.of("bootstrap.servers", node.address(), "retries", 0, "enable.idempotence", false),
                     new StringSerializer(),

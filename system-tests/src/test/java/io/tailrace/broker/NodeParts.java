@@ -23,6 +23,6 @@ public record NodeParts(NodeCore core, Vertx vertx, int nodeId) {
     }
 
     public List<String> problems() {
-        return core.problems();
+        return core.health.limits();
     }
 }

@@ -232,7 +232,7 @@ final class ConsoleAudienceIT {
                     .contains("overload"));
             browser.open(web(1));
             // The reason is the follower, or the CPU on a busy machine.
-            browser.until("the line", () -> browser.shows("at its limit Node 1 slows producers down: "));
+            browser.until("the line", () -> browser.shows("overloaded node 1: producers are slowed down, because "));
             browser.picture("overload");
 
             browser.open(web(1) + "#/pages");

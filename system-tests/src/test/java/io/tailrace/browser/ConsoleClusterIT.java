@@ -136,6 +136,12 @@ final class ConsoleClusterIT {
         browser.open(console());
         browser.until("since when the node is away", () -> browser.shows("away since "));
         browser.until("its disk", () -> browser.shows("in logs when it was last seen"));
+        browser.until(
+                "the problems",
+                () -> browser.shows("node-down") && browser.shows("1 partition of spread has no leader"));
+        browser.until("the timeline", () -> browser.shows("node 3 no longer leads"));
+        browser.picture("problems-and-events");
+        assertThat(browser.barriers()).isEmpty();
         browser.open(console() + "topics?troubled=true");
         browser.until("the same in the list", () -> browser.shows("spread") && browser.shows("1 without a leader"));
         browser.open(console() + "topics/spread?filter=key:nobody");

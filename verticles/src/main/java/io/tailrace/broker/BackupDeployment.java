@@ -17,10 +17,14 @@ import io.tailrace.broker.tiered.TieringStatus;
 import io.tailrace.broker.transaction.MarkerGate;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.gateway.access.Visitor;
 import io.tailrace.protocol.BackupProtocol;
+import io.tailrace.protocol.health.Problem;
+import io.tailrace.protocol.health.ProblemCode;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -58,6 +62,16 @@ final class BackupDeployment implements CommandConfigsApi.Resource, BackupCopy {
                                 markers,
                                 BackupKeys.spool(config),
                                 lost)));
+    }
+
+    /** Gives only their number, because their texts name the store, which needs the right to describe settings. */
+    List<Problem> problems() {
+        int count = verticle.map(it -> it.status().problemCount(System.currentTimeMillis()))
+                .orElse(0);
+        return count == 0
+                ? List.of()
+                : List.of(ProblemCode.BACKUP_FAILING.inCluster(
+                        "the backup is overdue or incomplete; problems: " + count));
     }
 
     /** For the transaction coordinators of the node. */

@@ -22,10 +22,13 @@ import io.tailrace.broker.time.Metronome;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.admin.Traffic;
+import io.tailrace.gateway.http.NotReadyException;
+import io.tailrace.protocol.health.ProblemCode;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -91,7 +94,11 @@ public final class Broker {
                 new NodeCore(vertx, config, clusterPort, storage.directories(), storage.claimed(), storage.restored());
         core.broken().onSuccess(broken::tryComplete);
         clusterPort.onRefusal(broken::tryComplete);
+        core.health.watch(ProblemCode.CLUSTER_CONFLICT, () -> clusterPort.conflict().stream()
+                .toList());
+        core.health.watch(() -> CertificateWatch.problems(core.live.get(), Instant.now()));
         this.gateway = new GatewayDeployment(vertx, config);
+        core.health.watch(ProblemCode.TOKENS_REJECTED, gateway::problems);
         this.listenerDeps = ListenerDependencies.plain(
                         new RequestBudget(config.network().queuedMaxBytes()), core.metrics.listeners())
                 .with(core.gatekeeper.quotas());
@@ -188,6 +195,7 @@ public final class Broker {
         clusterPort.membership().ifPresent(it -> vertx.setTimer(MAX_MEMBERSHIP_DELAY_MS, late -> it.begin()));
         return core.start(List.of(
                 Component.starting("stamps of the directories", this::stampStart),
+                core.health.component(storage.space()),
                 new Component("listeners", this::listen, this::closeListeners),
                 Component.starting("membership", this::joinMembership),
                 Component.verticles("JMX", vertx, this::startJmx),
@@ -254,6 +262,7 @@ public final class Broker {
                 new GroupLags(new GroupCoordinators(bus, view, nodeId, core.metadata.lease()), bus, view, nodeId);
         Scrape scrape = new Scrape(vertx, bus, view, lags, metrics);
         scrape.watchAvailability(core.metadata::setting, core.metadata::controllerSilenceMs);
+        scrape.watchProblems(core.health.monitor());
         core.debug.setMetrics(scrape::text);
         GatewayDeployment.Peers peers = new GatewayDeployment.Peers(
                 new ClusterLogs(
@@ -279,19 +288,15 @@ public final class Broker {
                                         .tls(config.http().webSocketListener())
                                         .map(ServerTls::toOptions)),
                         kafkaOverWebSockets(),
-                        new GatewayDeployment.Telling(
-                                traffic, scrape, storage.space(), this::unready, core::problems, metrics.gateway()))
+                        new GatewayDeployment.Telling(traffic, scrape, this::readiness, metrics.gateway()))
                 .onSuccess(port -> httpPort = port);
     }
 
-    /** Returns why the node is not ready. A stopping node of a shared address takes no new clients, since it would cut their relays. */
-    private Optional<String> unready() {
-        if (core.metadata.detector().isWithdrawn()) {
-            return core.metadata.detector().problem();
-        }
+    /** A stopping node of a shared address is not ready for new clients, since it would cut their relays. */
+    private Future<List<String>> readiness() {
         return stopping && !config.listeners().loadBalancer().shared().isEmpty()
-                ? Optional.of("this node is stopping")
-                : clusterPort.conflict();
+                ? Future.failedFuture(new NotReadyException("this node is stopping"))
+                : core.health.readiness();
     }
 
     /** Kafka connections at the gateway share the APIs and the budgets of the listeners. */
@@ -335,6 +340,7 @@ public final class Broker {
     /** Stops cleanly: what was taken is answered, what was written is synced. Never fails; what went wrong is logged. */
     public Future<Void> stop() {
         stopping = true;
+        core.health.stopping();
         Promise<Void> stopped = Promise.promise();
         core.stop().eventually(this::stampStop).onComplete(closed -> vertx.close()
                 .onComplete(gone -> {

@@ -16,6 +16,7 @@ import io.tailrace.broker.api.cluster.AdminApis;
 import io.tailrace.broker.api.cluster.AlterReplicaLogDirsApi;
 import io.tailrace.broker.api.cluster.DescribeLogDirsApi;
 import io.tailrace.broker.api.config.CommandConfigsApi;
+import io.tailrace.broker.api.config.HealthApi;
 import io.tailrace.broker.api.config.LogbackLevels;
 import io.tailrace.broker.api.fetch.FetchApi;
 import io.tailrace.broker.api.fetch.FetchSessions;
@@ -101,6 +102,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Creates the Kafka API handlers of a node and wires their dependencies. */
 final class BrokerApis {
@@ -119,6 +121,7 @@ final class BrokerApis {
             NodeMetrics metrics,
             RackTraffic racks,
             SchemaLookup schemas,
+            HealthDeployment health,
             List<CommandConfigsApi.Resource> resources) {
         Authorizer authorizer =
                 audit.map(log -> log.watch(gatekeeper.authorizer())).orElseGet(gatekeeper::authorizer);
@@ -151,6 +154,8 @@ final class BrokerApis {
         apis.add(new GetTelemetrySubscriptionsApi(view));
         apis.add(new PushTelemetryApi(view, metrics.clients()));
         resources.forEach(resource -> apis.replaceAll(api -> CommandConfigsApi.around(api, resource, authorizer)));
+        apis.replaceAll(
+                api -> api.key() == ApiKeys.DESCRIBE_CONFIGS ? new HealthApi<>(api, health::answer, authorizer) : api);
         StreamCalls streams = new StreamCalls(vertx, nodeId, view);
         apis.replaceAll(api -> api instanceof ProduceApi produce
                 ? new StreamRequestsApi(produce, streams::askOwnNode, authorizer)

@@ -3,18 +3,28 @@ package io.tailrace.broker;
 
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ConfigException;
+import io.tailrace.broker.config.TlsConfig;
+import io.tailrace.protocol.health.Problem;
+import io.tailrace.protocol.health.ProblemCode;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.util.HashSet;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import javax.net.ssl.KeyManagerFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,11 +46,11 @@ final class CertificateWatch {
 
     private static final String MISSING = "missing";
 
+    /** A certificate is reported this long before it expires, or in the last fifth of a shorter life. */
+    private static final Duration NOTICE = Duration.ofDays(14);
+
     private final LiveConfig live;
     private final AtomicBoolean watching = new AtomicBoolean();
-
-    /** The listeners whose expired certificate is logged. */
-    private final Set<String> expired = new HashSet<>();
 
     /** The state of each file at the last reload, and at the last poll. */
     private Map<Path, String> read;
@@ -90,13 +100,7 @@ final class CertificateWatch {
     }
 
     private synchronized void step() {
-        live.get().security().tls().forEach((listener, tls) -> {
-            if (!tls.isExpired()) {
-                expired.remove(listener);
-            } else if (expired.add(listener)) {
-                LOG.warn("the certificate of listener {} has expired, so clients reject it; renew it", listener);
-            }
-        });
+
         Map<Path, String> current = fileStates(live.get());
         boolean isSettled = current.equals(seen);
         seen = current;
@@ -110,6 +114,36 @@ final class CertificateWatch {
         } catch (ConfigException unusable) {
             LOG.warn("could not reload certificates; keeping the current ones: {}", unusable.getMessage());
         }
+    }
+
+    /** Returns the node's certificates that have expired, or soon will. */
+    static List<Problem> problems(BrokerConfig config, Instant now) {
+        Map<String, KeyManagerFactory> stores = new TreeMap<>();
+        config.security().tls().forEach((listener, tls) -> stores.put("listener " + listener, tls.keys()));
+        config.cluster().certificates().keys().ifPresent(keys -> stores.put("the cluster port", keys));
+        List<Problem> problems = new ArrayList<>();
+        stores.forEach((name, keys) -> TlsConfig.certificatesOf(keys).stream()
+                .max(Comparator.comparing(X509Certificate::getNotAfter))
+                .flatMap(it -> problem(
+                        config.node().id(),
+                        name,
+                        it.getNotBefore().toInstant(),
+                        it.getNotAfter().toInstant(),
+                        now))
+                .ifPresent(problems::add));
+        return problems;
+    }
+
+    static Optional<Problem> problem(int nodeId, String owner, Instant start, Instant end, Instant now) {
+        String subject = "the certificate of " + owner;
+        if (now.isAfter(end)) {
+            return Optional.of(ProblemCode.CERTIFICATE_EXPIRED.at(nodeId, subject + " has expired at " + end));
+        }
+        Duration notice =
+                Collections.min(List.of(NOTICE, Duration.between(start, end).dividedBy(5)));
+        return now.isAfter(end.minus(notice))
+                ? Optional.of(ProblemCode.CERTIFICATE_EXPIRING.at(nodeId, subject + " expires at " + end))
+                : Optional.empty();
     }
 
     private static Map<Path, String> fileStates(BrokerConfig config) {

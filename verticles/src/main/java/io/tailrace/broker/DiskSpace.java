@@ -5,22 +5,18 @@ import io.tailrace.broker.config.StorageConfig;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.concurrent.ConcurrentSkipListMap;
 
-/**
- * Logs when a data directory has too little space for producers, and when it has enough again. The log measures the
- * space before it appends. Thread-safe.
- */
+/** Knows which data directories have too little space for producers. The log measures it before it appends. Thread-safe. */
 final class DiskSpace {
 
-    private static final Logger LOG = LoggerFactory.getLogger(DiskSpace.class);
     private static final long MIB = 1L << 20;
 
     private final List<Path> dirs;
     private final long minFreeBytes;
-    private final Map<Path, Boolean> isShort = new ConcurrentHashMap<>();
+
+    /** The free bytes of the directories that are short of space. */
+    private final Map<Path, Long> shortages = new ConcurrentSkipListMap<>();
 
     DiskSpace(StorageConfig config) {
         this.dirs = config.dirs();
@@ -29,25 +25,23 @@ final class DiskSpace {
 
     /** Records a measurement of the free space. */
     void seen(Path dir, long freeBytes) {
-        boolean now = freeBytes < minFreeBytes;
-        boolean before = Boolean.TRUE.equals(isShort.put(dir, now));
-        if (now && !before) {
-            LOG.warn("{}", shortage(dir, freeBytes));
-        } else if (before && !now) {
-            LOG.info("there is room in {} again, and producers are served", dir);
+        if (freeBytes < minFreeBytes) {
+            shortages.put(dir, freeBytes);
+        } else {
+            shortages.remove(dir);
         }
     }
 
-    /** Measures all directories, which may block. Returns a message for each one that is low on space. */
+    /** Measures all directories, which may block. Returns the {@link #shortages}. */
     List<String> look() {
-        return dirs.stream()
-                .flatMap(dir -> {
-                    long freeBytes = dir.toFile().getUsableSpace();
-                    seen(dir, freeBytes);
-                    return freeBytes < minFreeBytes
-                            ? java.util.stream.Stream.of(shortage(dir, freeBytes))
-                            : java.util.stream.Stream.empty();
-                })
+        dirs.forEach(dir -> seen(dir, dir.toFile().getUsableSpace()));
+        return shortages();
+    }
+
+    /** Returns a message for each directory that was low on space at its last measurement. */
+    List<String> shortages() {
+        return shortages.entrySet().stream()
+                .map(it -> shortage(it.getKey(), it.getValue()))
                 .toList();
     }
 

@@ -25,7 +25,6 @@ import io.tailrace.gateway.admin.LagHistory;
 import io.tailrace.gateway.admin.NodeHistory;
 import io.tailrace.gateway.admin.Traffic;
 import io.tailrace.gateway.durable.DurableStreams;
-import io.tailrace.gateway.http.NotReadyException;
 import io.tailrace.gateway.kafka.KafkaApis;
 import io.tailrace.gateway.kafka.KafkaSockets;
 import io.tailrace.gateway.log.KeyIndexes;
@@ -52,7 +51,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -100,19 +98,12 @@ final class GatewayDeployment {
     record Door(Access access, Optional<ServerSSLOptions> tls) {}
 
     /** The node's monitoring data. */
-    record Telling(
-            Traffic traffic,
-            Scrape scrape,
-            DiskSpace space,
-            Supplier<Optional<String>> conflict,
-            Supplier<List<String>> logProblems,
-            GatewayMeters gateway) {
-        /** Blocks to check the disks. */
-        List<String> problems(Revocations revocations) {
-            return Stream.of(space.look(), logProblems.get(), revocations.problems())
-                    .flatMap(List::stream)
-                    .toList();
-        }
+    record Telling(Traffic traffic, Scrape scrape, Supplier<Future<List<String>>> readiness, GatewayMeters gateway) {}
+
+    /** Returns why the node rejects all tokens, or nothing. */
+    List<String> problems() {
+        Followers running = followers.get();
+        return running == null ? List.of() : running.revocations.problems();
     }
 
     /** @return the port in use, if any is */
@@ -167,10 +158,7 @@ final class GatewayDeployment {
                         new LagHistory(),
                         NodeHistory.of(metadata),
                         telling.scrape()::text,
-                        () -> telling.conflict()
-                                .get()
-                                .map(reason -> Future.<List<String>>failedFuture(new NotReadyException(reason)))
-                                .orElseGet(() -> vertx.executeBlocking(() -> telling.problems(revocations), false)),
+                        telling.readiness(),
                         telling.gateway()));
         AtomicInteger bound = new AtomicInteger();
         DeploymentOptions options =

@@ -47,6 +47,7 @@ import io.tailrace.cluster.metadata.MetadataRecord;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.transaction.TransactionSettings;
 import io.tailrace.log.LogDirectories;
+import io.tailrace.protocol.health.ProblemCode;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -84,6 +85,7 @@ public final class NodeCore {
     final NodeApis nodes;
     final NodeRegistry schemas;
     final TieringDeployment tiering;
+    final HealthDeployment health;
     final DebugResource debug;
     final NodeMetrics metrics = new NodeMetrics();
 
@@ -145,11 +147,22 @@ public final class NodeCore {
         this.backup = new BackupDeployment(vertx, config, bus, metadata, nodes, tieringStatus);
         this.tiering = new TieringDeployment(
                 vertx, config, links, bus, metadata, directories.disk(), metrics, tieringStatus, backup);
+        this.health = new HealthDeployment(vertx, config, metadata, nodes);
+        watchHealth();
         this.debug = new DebugResource(
                 vertx,
                 config.node().id(),
                 () -> metadata.properties().layers(metadata.view().image()),
                 config.resolved());
+    }
+
+    private void watchHealth() {
+        health.watch(ProblemCode.TIERING_FAILING, tiering::problems);
+        health.watch(ProblemCode.LOG_CORRUPT, this::corruptLogs);
+        health.watch(ProblemCode.DISK_FAILED, this::failedDirectories);
+        health.watch(ProblemCode.MIRROR_FAILING, this::mirrorProblems);
+        health.watch(ProblemCode.OVERLOADED, this::overload);
+        health.watch(backup::problems);
     }
 
     /** Returns the components in the order of their start. Each may use those before it. */
@@ -333,21 +346,37 @@ public final class NodeCore {
                 backup.markers());
     }
 
-    /** Returns the problems of the node, its logs and the remote store, for the readiness check. */
-    List<String> problems() {
-        List<String> problems = new ArrayList<>(tiering.problems());
-        metadata.detector().problem().ifPresent(problems::addFirst);
+    private List<String> corruptLogs() {
         List<String> corrupt = logs.stream()
                 .flatMap(shard -> shard.corruptLogs().stream())
                 .map(Object::toString)
                 .sorted()
                 .toList();
-        if (!corrupt.isEmpty()) {
-            String more = corrupt.size() > MAX_NAMED_LOGS ? " and " + (corrupt.size() - MAX_NAMED_LOGS) + " more" : "";
-            problems.add("these logs are corrupt: "
-                    + String.join(", ", corrupt.subList(0, Math.min(corrupt.size(), MAX_NAMED_LOGS))) + more);
-        }
-        return problems;
+        String more = corrupt.size() > MAX_NAMED_LOGS ? " and " + (corrupt.size() - MAX_NAMED_LOGS) + " more" : "";
+        return corrupt.isEmpty()
+                ? List.of()
+                : List.of("these logs are corrupt: "
+                        + String.join(", ", corrupt.subList(0, Math.min(corrupt.size(), MAX_NAMED_LOGS))) + more);
+    }
+
+    private List<String> failedDirectories() {
+        return Stream.concat(
+                        directories.failures().keySet().stream(),
+                        logs.stream().flatMap(shard -> shard.offlineDirectories().stream()))
+                .distinct()
+                .map(directory -> "the directory " + directory + " has failed, and is offline")
+                .toList();
+    }
+
+    private List<String> mirrorProblems() {
+        NodeMirror started = mirror;
+        long count = started == null ? 0 : started.problemCount();
+        return count == 0 ? List.of() : List.of("the mirror does not copy everything; problems: " + count);
+    }
+
+    private List<String> overload() {
+        return metrics.logs().overload().map(it -> "producers are slowed down, because " + it.reason()).stream()
+                .toList();
     }
 
     private CleanerVerticle cleaner() {
@@ -398,6 +427,7 @@ public final class NodeCore {
                 metrics,
                 racks,
                 schemas,
+                health,
                 List.of(Objects.requireNonNull(mirror), backup, tiering, debug));
         apis = created;
         return vertx.deployVerticle(new ApiCallVerticle(bus, created));

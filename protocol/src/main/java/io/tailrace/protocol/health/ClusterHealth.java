@@ -49,6 +49,12 @@ public final class ClusterHealth {
         reports.values().stream()
                 .filter(report -> report.isCurrent() || !view.isCurrent())
                 .forEach(report -> addAll(report, it -> it.is(NODE_UNREACHABLE)));
+        // A node that has restarted has not seen the start of a problem.
+        reports.values().stream()
+                .filter(NodeReport::isCurrent)
+                .flatMap(report -> report.problems().stream())
+                .forEach(seen -> problems.computeIfPresent(
+                        seen.key(), (key, it) -> it.since(Math.min(it.sinceMs(), seen.sinceMs()))));
         view.nodes().forEach(this::keepCause);
         checkMajority();
     }

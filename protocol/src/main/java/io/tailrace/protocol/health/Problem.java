@@ -37,6 +37,11 @@ public record Problem(
         return new Problem(code, severity, node, timeMs, message, effect, remedy);
     }
 
+    /** Returns this problem with the message of another one appended. */
+    public Problem and(Problem other) {
+        return new Problem(code, severity, node, sinceMs, message + "; " + other.message, effect, remedy);
+    }
+
     /** Returns the message, preceded by the node unless it begins with it. */
     public String describe() {
         return node == NO_NODE || message.startsWith("node " + node + " ") ? message : "node " + node + ": " + message;

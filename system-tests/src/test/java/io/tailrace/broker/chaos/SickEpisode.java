@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** One fault on one node: checks the cluster while the fault lasts, mends it, and keeps the figures. */
 final class SickEpisode {
@@ -39,6 +42,7 @@ final class SickEpisode {
     private final int node;
     private final String name;
     private final List<String> notes = new ArrayList<>();
+    private final AtomicLong diagnosedMs = new AtomicLong();
     private FormerLeaders formerLeaders;
     private Placement placement;
     private long changedMs;
@@ -75,13 +79,16 @@ final class SickEpisode {
         formerLeaders = new FormerLeaders(cluster.processes, history, placement);
         referee.say(name);
         beganMs = history.nowMs();
+        long beganTimeMs = System.currentTimeMillis();
         try {
             cluster.inflict(fault, node);
             inflictedMs = history.nowMs();
+            List<FutureTask<String>> statuses = watchStatus();
             if (awaitTakeover() && awaitClients() && fault == Sickness.SLOW_DISK) {
                 notes.add("median acknowledgement " + medianAcknowledgement() + ", without the fault " + healthyMedian);
             }
             checkReadiness();
+            checkStatus(statuses);
         } finally {
             mendedMs = history.nowMs();
             cluster.mend();
@@ -93,6 +100,7 @@ final class SickEpisode {
                 .acknowledged()
                 .forEach(it -> report(Kind.STALE_LEADER, "the former leader of " + it + " acknowledged acks=1"));
         referee.await("all clients continue after " + name, () -> load.stalled(wholeMs, true));
+        checkRecovery(beganTimeMs);
         List<Send> failed = load.failed(beganMs);
         // While all nodes are down, a client may give up.
         if (!failed.isEmpty() && !fault.hitsAllNodes()) {
@@ -166,6 +174,45 @@ final class SickEpisode {
         });
         if (!wrong.isEmpty()) {
             report(Kind.WRONG_STATUS, "/readyz says: " + wrong);
+        }
+    }
+
+    /** Polls the status through each running node, beside the other checks, until it names the cause. */
+    private List<FutureTask<String>> watchStatus() {
+        if (!options.hasStatus()) {
+            return List.of();
+        }
+        List<FutureTask<String>> tasks = cluster.nodes().stream()
+                .filter(it -> it != node || fault.leavesNodeRunning())
+                .map(through -> new FutureTask<>(() -> {
+                    String wrong = poll(TIMEOUT_MS, () -> new StatusCheck(cluster).namesCause(through, fault, node));
+                    diagnosedMs.accumulateAndGet(history.nowMs(), Math::max);
+                    return wrong;
+                }))
+                .toList();
+        tasks.forEach(Thread.ofPlatform().daemon()::start);
+        return tasks;
+    }
+
+    private void checkStatus(List<FutureTask<String>> statuses) throws InterruptedException, ExecutionException {
+        for (FutureTask<String> status : statuses) {
+            if (!status.get().isEmpty()) {
+                report(Kind.WRONG_STATUS, "tailrace status: " + status.get());
+            }
+        }
+        if (!statuses.isEmpty()) {
+            notes.add("status through each node after " + seconds(diagnosedMs.get() - beganMs));
+            history.note(new StatusCheck(cluster).run(witness(), "status").out());
+        }
+    }
+
+    private void checkRecovery(long beganTimeMs) throws InterruptedException {
+        if (options.hasStatus()) {
+            StatusCheck check = new StatusCheck(cluster);
+            await("the status is clean", check::isClean);
+            await("the events tell the incident", () -> check.tellsIncident(witness(), fault, node, beganTimeMs));
+            history.note(check.run(witness(), "events", "--since", Long.toString(beganTimeMs))
+                    .out());
         }
     }
 

@@ -50,4 +50,9 @@ record SickOptions(
     boolean mustMaster(Sickness fault) {
         return !kafka && (earlier.isEmpty() || fault == Sickness.SILENT || fault == Sickness.DEAD);
     }
+
+    /** Returns true if all nodes report their health. */
+    boolean hasStatus() {
+        return !kafka && earlier.isEmpty();
+    }
 }

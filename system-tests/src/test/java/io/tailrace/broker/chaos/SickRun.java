@@ -57,6 +57,9 @@ final class SickRun {
                     }
                 }
                 referee.attempt(() -> check(load));
+                if (options.hasStatus() && !referee.isStuck()) {
+                    referee.attempt(this::loseMajority);
+                }
             }
             referee.say(SickEpisode.HEADER);
             episodes.forEach(it -> referee.say(it.row()));
@@ -165,6 +168,29 @@ final class SickRun {
                 .map(Operation.Seen::value)
                 .collect(Collectors.toSet());
         episodes.forEach(it -> it.checkAcks1(stored));
+    }
+
+    /** Pauses all nodes but one, which must then say so. */
+    private void loseMajority() throws Exception {
+        StatusCheck check = new StatusCheck(cluster);
+        List<Integer> voters = view.admin().describeMetadataQuorum().quorumInfo().get().voters().stream()
+                .map(it -> it.replicaId())
+                .filter(it -> it != 1)
+                .sorted()
+                .toList();
+        long pausedMs = referee.history.nowMs();
+        try {
+            for (int node : cluster.nodes().subList(1, options.nodes())) {
+                cluster.processes.pause(node);
+            }
+            referee.await("the status names the lost majority", () -> check.namesLostMajority(1, voters));
+            referee.say("status, nodes and topics have named the lost majority after "
+                    + (referee.history.nowMs() - pausedMs) + " ms");
+        } finally {
+            cluster.mend();
+        }
+        referee.await("the cluster is whole", cluster::incomplete);
+        referee.await("the status is clean", check::isClean);
     }
 
     /** The nodes first rest for as long as the measurement takes, so that their compilers finish. */

@@ -50,6 +50,19 @@ enum Sickness {
         };
     }
 
+    /** Returns a pattern for the code and message of the problem that {@code tailrace status} must show. */
+    String problem() {
+        return switch (this) {
+            case SILENT -> "node-down: .* is silent.*";
+            case HUNG_DISK -> "disk-hung: .*";
+            case SLOW_DISK -> "disk-slow: .*";
+            case CUT_OFF, ONE_WAY -> "no-controller: .*";
+            case PARTIAL -> "(link-broken|no-controller): .*";
+            case DEAD -> "node-down: .* process has ended";
+            case KILL_ALL, POWER_CUT_ALL -> "node-down: .*";
+        };
+    }
+
     /** Returns true if the node's process responds to clients while the fault lasts. */
     boolean leavesNodeRunning() {
         return this != SILENT && this != DEAD && !hitsAllNodes();

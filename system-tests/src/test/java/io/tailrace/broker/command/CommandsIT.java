@@ -336,6 +336,17 @@ class CommandsIT {
     }
 
     @Test
+    void theStatusIsHealthyAndTheEventsBeginWithTheStart() {
+        assertThat(done("status")).contains("Status:      healthy", "Nodes:       1 of 1 up");
+        assertThat(done("events", "--since", "earliest").getFirst()).endsWith("info      node 1 has started");
+        assertThat(done("events", "-n", "1", "--json"))
+                .singleElement()
+                .asString()
+                .startsWith("{\"timeMs\":");
+        refused(2, "must not be negative", "events", "--last=-1");
+    }
+
+    @Test
     void theDemoFillsItsTopics() {
         assertThat(done("demo", "-n", "100")).anyMatch(line -> line.startsWith("created demo-orders: 3 partitions"));
         int written = 0;

@@ -89,6 +89,7 @@ final class ArrowsTest {
             "config",
             "audit",
             "access",
+            "health",
             "metrics",
             "logging",
             "debug",

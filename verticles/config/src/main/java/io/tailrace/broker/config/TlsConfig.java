@@ -223,6 +223,11 @@ public record TlsConfig(
     }
 
     private List<X509Certificate> certificates() {
+        return certificatesOf(keys);
+    }
+
+    /** Returns the certificates that a key store can present. */
+    public static List<X509Certificate> certificatesOf(KeyManagerFactory keys) {
         X509KeyManager store = (X509KeyManager) keys.getKeyManagers()[0];
         return Stream.of("RSA", "EC", "EdDSA")
                 .map(type -> store.getServerAliases(type, null))

@@ -26,11 +26,8 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -74,9 +71,6 @@ public final class ControlPlane {
     private volatile @Nullable Heartbeat heartbeat;
 
     private volatile Optional<LoadReport> load = Optional.empty();
-
-    /** By node, the broker epoch of its last process that is known to have ended. */
-    private final Map<Integer, Long> endedEpochs = new ConcurrentHashMap<>();
 
     /** The addresses that this node advertises to clients. */
     private volatile List<Endpoint> endpoints = List.of();
@@ -230,11 +224,7 @@ public final class ControlPlane {
     /** Returns true if so many voters' processes have ended that no controller can be elected. */
     private boolean hasMajorityEnded() {
         List<Integer> voters = log.describe().voterIds();
-        Map<Integer, BrokerImage> brokers = images.image().brokers();
-        long ended = voters.stream()
-                .map(brokers::get)
-                .filter(it -> it != null && Objects.equals(endedEpochs.get(it.id()), it.epoch()))
-                .count();
+        long ended = voters.stream().filter(detector::hasEnded).count();
         return 2 * ended >= voters.size();
     }
 
@@ -282,11 +272,7 @@ public final class ControlPlane {
 
     /** Reports that a node's machine refuses connections, so its process has ended. Thread-safe. */
     public void ended(int nodeId) {
-        BrokerImage broker = images.image().brokers().get(nodeId);
-        if (broker != null) {
-            endedEpochs.put(nodeId, broker.epoch());
-        }
-        endedEpochs.keySet().retainAll(images.image().brokers().keySet());
+        detector.ended(nodeId);
         verticle.ended(nodeId);
     }
 

@@ -5,6 +5,7 @@ import io.tailrace.broker.nodes.NodeChannel;
 import io.tailrace.broker.time.Metronome;
 import io.tailrace.cluster.bus.Addresses;
 import io.tailrace.cluster.controller.ControllerConfig;
+import io.tailrace.cluster.health.ClusterProblems;
 import io.tailrace.cluster.liveness.DiskLatency;
 import io.tailrace.cluster.liveness.LeaseGrants;
 import io.tailrace.cluster.liveness.LeaseHolder;
@@ -20,14 +21,20 @@ import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.NodeHealth;
 import io.tailrace.cluster.metadata.QuorumView;
+import io.tailrace.protocol.health.ClusterHealth;
+import io.tailrace.protocol.health.Problem;
+import io.tailrace.protocol.health.ProblemCode;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.eventbus.MessageConsumer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -72,13 +79,23 @@ public final class FailureDetector implements Lease {
     private final VoterReports reports = new VoterReports();
     private final DiskLatency latency = new DiskLatency();
 
+    /** By node, the broker epoch of its last process that is known to have ended. */
+    private final Map<Integer, Long> endedEpochs = new ConcurrentHashMap<>();
+
+    /** By node, the broker epoch of a process whose last ping said that its disk hangs. */
+    private final Map<Integer, Long> withdrawnEpochs = new ConcurrentHashMap<>();
+
     private @Nullable Heartbeat heartbeat;
     private @Nullable MessageConsumer<?> consumer;
     private @Nullable Long timerId;
-    private @Nullable ClusterImage loggedImage;
+
     private boolean isStopped;
     private List<Integer> voters = List.of();
-    private List<Integer> unreachable = List.of();
+    private volatile List<Integer> unreachable = List.of();
+    private volatile Runnable listener = () -> {};
+    private volatile boolean expectsAnswers;
+    private volatile long heldMs = SteadyClock.nowMs();
+    private volatile long diskMs;
 
     private volatile long expiresMs = LeaseHolder.NEVER;
     private volatile int roundsWithoutLease;
@@ -128,8 +145,9 @@ public final class FailureDetector implements Lease {
 
     private void onImage(ClusterImage image) {
         checkDemotion(image);
-        logFailovers(image);
+
         if (timerId == null && !isStopped && !isAlone()) {
+            heldMs = SteadyClock.nowMs();
             timerId = Metronome.setPeriodic(vertx, Ping.INTERVAL_MS, this::tick);
             pingAll();
         }
@@ -176,18 +194,83 @@ public final class FailureDetector implements Lease {
         return isWithdrawn;
     }
 
-    /** Describes why this node does not serve, or serves less than it should. */
-    public Optional<String> problem() {
+    /** Sets the listener for changes of the {@link #problems}. It must not block. */
+    public void onChange(Runnable changed) {
+        listener = changed;
+    }
+
+    /** Returns why this node serves less than it should, and the nodes that it cannot reach. */
+    public List<Problem> problems() {
+        String self = "node " + nodeId;
+        List<Problem> problems = new ArrayList<>();
+        List<Integer> silent = expectsAnswers ? unreachable : List.of();
         if (isWithdrawn) {
-            return Optional.of(
-                    "the disk of " + sources.disks().suspect() + " does not respond, so other nodes have taken over");
+            problems.add(ProblemCode.DISK_HUNG.at(
+                    nodeId,
+                    "the disk of " + sources.disks().suspect() + " does not respond, so other nodes have taken over"));
+        } else if (isLost()) {
+            problems.add(ProblemCode.NO_CONTROLLER.at(
+                    nodeId,
+                    self + " has no lease, because it cannot reach the controller and a majority of the voters"));
         }
-        if (isLost()) {
-            return Optional.of(
-                    "this node has no lease, because it cannot reach the controller and a majority of the voters; its metadata may be outdated");
+        demotion.ifPresent(it -> {
+            String detail = it == Demotion.SLOW_DISK
+                    ? " (a sync in " + sources.disks().suspect() + " takes " + diskMs + " ms)"
+                    : silent.isEmpty() ? "" : " (" + ClusterHealth.names(silent) + ")";
+            problems.add(
+                    ClusterProblems.codeOf(it).at(nodeId, self + " is demoted, because " + it.description() + detail));
+        });
+        for (int node : silent) {
+            BrokerImage broker = images.image().brokers().get(node);
+            // Without its lease, this node is more likely cut off than the others are silent.
+            if (broker != null && broker.active() && (!isLost() || hasEnded(node))) {
+                problems.add(ProblemCode.NODE_UNREACHABLE.at(
+                        node,
+                        "node " + node + " does not answer the pings of " + self
+                                + (hasEnded(node)
+                                        ? ", because its process has ended"
+                                        : " on the third of its cluster ports")));
+            }
         }
-        return demotion.map(it -> "this node is demoted, because " + it.description()
-                + (it == Demotion.SLOW_DISK ? " (" + sources.disks().suspect() + ")" : ""));
+        return problems;
+    }
+
+    /** Returns for how long the lease has been lost, or 0 if it is not. */
+    public long lostMs() {
+        return isLost() ? Math.max(1, SteadyClock.nowMs() - heldMs) : 0;
+    }
+
+    /** Returns the term of the metadata log. */
+    public long term() {
+        return log.term();
+    }
+
+    /** Notes that a node's machine refuses connections, so its process has ended. */
+    void ended(int node) {
+        BrokerImage broker = images.image().brokers().get(node);
+        if (broker != null) {
+            endedEpochs.put(node, broker.epoch());
+        }
+        endedEpochs.keySet().retainAll(images.image().brokers().keySet());
+    }
+
+    boolean hasEnded(int node) {
+        return hasCurrentEpoch(node, endedEpochs);
+    }
+
+    private boolean hasCurrentEpoch(int node, Map<Integer, Long> epochs) {
+        BrokerImage broker = images.image().brokers().get(node);
+        return broker != null && Objects.equals(epochs.get(node), broker.epoch());
+    }
+
+    /** Returns the likely reason why a node is fenced, as a clause. */
+    public String describeSilence(int node) {
+        if (hasEnded(node)) {
+            return "its process has ended";
+        }
+        return hasCurrentEpoch(node, withdrawnEpochs)
+                ? "its disk does not respond"
+                : "it is silent: it hangs, is cut off, or its machine is down";
     }
 
     /** Returns the report for the next heartbeat. */
@@ -229,6 +312,11 @@ public final class FailureDetector implements Lease {
     private Ping.Reply answer(Ping ping) {
         long runningMs = clock.at(SteadyClock.nowMs());
         long leaseMs = grants.grant(ping, runningMs);
+        if (ping.withdraws()) {
+            withdrawnEpochs.put(ping.nodeId(), ping.brokerEpoch());
+        } else {
+            withdrawnEpochs.remove(ping.nodeId());
+        }
         Map<Integer, Long> missing = grants.missing(runningMs, sources.membershipSilenceMs());
         return new Ping.Reply(
                 log.term(), voters.isEmpty() ? log.voterIds() : voters, leaseMs, missing, latency.currentMs(runningMs));
@@ -241,14 +329,10 @@ public final class FailureDetector implements Lease {
         checkDisks(nowMs, runningMs);
         checkLease();
         pingAll();
+        // The term is 0 beside an earlier release, which answers no pings.
+        expectsAnswers = holder.heartbeat().term() > 0;
         List<Integer> silent = schedule.unreachable(runningMs);
         if (!silent.equals(unreachable) || holder.needsHeartbeat(nowMs)) {
-            // The term is 0 beside an earlier release, which answers no pings.
-            silent.stream()
-                    .filter(node ->
-                            !unreachable.contains(node) && holder.heartbeat().term() > 0)
-                    .forEach(node -> LOG.warn(
-                            "node {} does not answer pings on the event bus, the third of its cluster ports", node));
             unreachable = silent;
             beatNow();
         }
@@ -261,6 +345,7 @@ public final class FailureDetector implements Lease {
                     LOG.error("node={} cannot probe its disks", nodeId, done.cause());
                 }
                 latency.probed(done.succeeded() ? done.result() : 0, clock.at(SteadyClock.nowMs()));
+                diskMs = latency.typicalMs();
             });
         }
         boolean withdraws = latency.shouldWithdraw(
@@ -272,30 +357,18 @@ public final class FailureDetector implements Lease {
         if (withdraws != isWithdrawn) {
             isWithdrawn = withdraws;
             beatNow();
-            // The log file may be on the same disk, so this thread must not wait for it.
-            vertx.executeBlocking(() -> logDisk(withdraws), false);
+            listener.run();
         }
-    }
-
-    private boolean logDisk(boolean hangs) {
-        if (hangs) {
-            LOG.warn(
-                    "node={} gives up its roles, because the disk of {} does not respond",
-                    nodeId,
-                    sources.disks().suspect());
-        } else {
-            LOG.info("node={} returns, because its disks respond again", nodeId);
-        }
-        return hangs;
     }
 
     private void checkLease() {
         int before = roundsWithoutLease;
         roundsWithoutLease = isGranted() ? 0 : Math.min(LOST_ROUNDS, before + 1);
-        if (roundsWithoutLease == LOST_ROUNDS && before < LOST_ROUNDS && !isWithdrawn) {
-            LOG.info("node={} has lost its lease: it cannot reach the controller and a majority of the voters", nodeId);
-        } else if (roundsWithoutLease == 0 && before == LOST_ROUNDS) {
-            LOG.info("node={} has its lease again", nodeId);
+        if (roundsWithoutLease == 0) {
+            heldMs = SteadyClock.nowMs();
+        }
+        if ((roundsWithoutLease == LOST_ROUNDS) != (before == LOST_ROUNDS)) {
+            listener.run();
         }
     }
 
@@ -304,34 +377,8 @@ public final class FailureDetector implements Lease {
         if (!now.equals(demotion)) {
             demotion = now;
             controller.context().runOnContext(any -> beatNow()); // the controller waits for it
-            now.ifPresentOrElse(
-                    it -> LOG.warn(
-                            "node={} is demoted, because {}; a sync in {} takes {} ms, unreachable nodes: {}",
-                            nodeId,
-                            it.description(),
-                            sources.disks().suspect(),
-                            latency.typicalMs(),
-                            unreachable),
-                    () -> LOG.info("node={} is no longer demoted", nodeId));
+            listener.run();
         }
-    }
-
-    /** Every node logs these, because the controller's own log may be on the machine that has failed. */
-    private void logFailovers(ClusterImage image) {
-        ClusterImage before = loggedImage;
-        loggedImage = image;
-        if (before == null || isAlone()) {
-            return;
-        }
-        if (image.controllerId() >= 0 && image.controllerId() != before.controllerId()) {
-            LOG.info("node {} is now the controller", image.controllerId());
-        }
-        image.brokers().forEach((id, broker) -> {
-            BrokerImage earlier = before.brokers().get(id);
-            if (earlier != null && earlier.fenced() != broker.fenced()) {
-                LOG.info(broker.fenced() ? "node {} is fenced, and leads no partition" : "node {} is active", id);
-            }
-        });
     }
 
     private void beatNow() {

@@ -13,12 +13,15 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tailrace.broker.api.telemetry.ClientMetrics;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.group.GroupLags;
+import io.tailrace.broker.health.HealthMonitor;
 import io.tailrace.broker.nodes.StateMemory;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.protocol.health.ProblemCode;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -41,6 +44,7 @@ public final class Scrape {
     private final PrometheusMeterRegistry registry;
     private final ClientMetrics clients;
     private final StateMeters state;
+    private volatile @Nullable HealthMonitor health;
     private boolean bound;
     private @Nullable Future<String> newest;
     private long takenMs;
@@ -69,6 +73,19 @@ public final class Scrape {
                 .register(registry);
     }
 
+    /** Adds a gauge for each code of problem that a single node can see. */
+    public void watchProblems(HealthMonitor monitor) {
+        health = monitor;
+        for (ProblemCode code : EnumSet.complementOf(EnumSet.of(ProblemCode.NO_MAJORITY, ProblemCode.HEALTH_UNKNOWN))) {
+            Gauge.builder("tailrace.problems", () -> monitor.problems().stream()
+                            .filter(it -> it.is(code))
+                            .count())
+                    .description("Problems that this node sees, by the codes of tailrace status")
+                    .tags("code", code.code(), "severity", code.severity().label())
+                    .register(registry);
+        }
+    }
+
     /** Returns the metrics text. It fails only if the node stops. */
     public synchronized Future<String> text() {
         long nowMs = SteadyClock.nowMs();
@@ -86,7 +103,8 @@ public final class Scrape {
         Future<List<DescribePartitions.Reply>> shards =
                 Future.all(bus.askAll(new DescribePartitions())).map(all -> all.list());
         Future<GroupLags.Sample> behind = lags.sample(StateMeters.MAX_LAG_SERIES);
-        return Future.all(shards, behind)
+        HealthMonitor monitor = health;
+        return Future.all(shards, behind, monitor == null ? Future.succeededFuture() : monitor.report())
                 .compose(sampled -> vertx.executeBlocking(() -> {
                     bindOnce();
                     state.update(shards.result(), behind.result());

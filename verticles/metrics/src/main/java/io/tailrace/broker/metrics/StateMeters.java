@@ -10,16 +10,19 @@ import io.tailrace.broker.group.GroupLags;
 import io.tailrace.broker.nodes.StateMemory;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.controller.scaling.RackSpread;
-import io.tailrace.cluster.controller.scaling.ScalingNodes;
+import io.tailrace.cluster.health.ClusterProblems;
+import io.tailrace.cluster.health.ReplicaCounts;
+import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.MoveProgress;
-import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -61,16 +64,13 @@ final class StateMeters {
         cluster(registry, "tailrace.cluster.topics", "Topics", topic -> 1);
         cluster(registry, "tailrace.cluster.partitions", "Partitions", topic -> topic.partitions()
                 .size());
-        cluster(
+        replicas(registry, "offline", "Partitions without a leader", () -> 1, ReplicaCounts::offline);
+        replicas(
                 registry,
-                "tailrace.cluster.partitions.offline",
-                "Partitions without a leader",
-                topic -> count(topic, partition -> partition.leader() == PartitionImage.NO_LEADER));
-        cluster(
-                registry,
-                "tailrace.cluster.partitions.under.replicated",
+                "under.replicated",
                 "Partitions with replicas that are not in sync, apart from those that are moving in",
-                topic -> count(topic, PartitionImage::isUnderReplicated));
+                () -> 1,
+                ReplicaCounts::underReplicated);
         Gauge.builder("tailrace.cluster.nodes.down", metadata, view -> countNodesDown(view.image()))
                 .description("Registered nodes with storage that the controller has fenced")
                 .register(registry);
@@ -111,10 +111,9 @@ final class StateMeters {
                 .register(registry);
     }
 
-    /** Leaves out stateless nodes, because an autoscaler removes those at any time. */
     private static long countNodesDown(ClusterImage image) {
-        return image.brokers().values().stream()
-                .filter(node -> node.fenced() && !ScalingNodes.isStateless(node.id(), image))
+        return ClusterProblems.expectedNodes(image).stream()
+                .filter(BrokerImage::fenced)
                 .count();
     }
 
@@ -134,15 +133,25 @@ final class StateMeters {
     }
 
     void registerUnderMinIsr(MeterRegistry registry, Supplier<MinInSyncRule> minInSync) {
-        Gauge.builder("tailrace.cluster.partitions.under.min.isr", () -> countUnderMinIsr(minInSync.get()))
-                .description("Partitions with fewer in-sync replicas than min.insync.replicas")
-                .register(registry);
+        replicas(
+                registry,
+                "under.min.isr",
+                "Partitions with fewer in-sync replicas than min.insync.replicas",
+                () -> minInSync.get().nodeDefault(),
+                ReplicaCounts::underMinIsr);
     }
 
-    private long countUnderMinIsr(MinInSyncRule rule) {
-        return metadata.image().topics().values().stream()
-                .mapToLong(topic -> count(topic, partition -> rule.spareReplicas(topic, partition) < 0))
-                .sum();
+    private void replicas(
+            MeterRegistry registry,
+            String name,
+            String description,
+            IntSupplier minInSync,
+            Function<ReplicaCounts, ReplicaCounts.Tally> which) {
+        Gauge.builder("tailrace.cluster.partitions." + name, () -> which.apply(
+                                new ReplicaCounts(metadata.image(), minInSync.getAsInt()))
+                        .partitions())
+                .description(description)
+                .register(registry);
     }
 
     static void register(MeterRegistry registry, StateMemory memory) {
@@ -179,10 +188,6 @@ final class StateMeters {
                         .orElse(0L))
                 .description(description)
                 .register(registry);
-    }
-
-    private static long count(TopicImage topic, java.util.function.Predicate<PartitionImage> which) {
-        return topic.partitions().stream().filter(which).count();
     }
 
     void update(List<DescribePartitions.Reply> shards, GroupLags.Sample lags) {

@@ -93,7 +93,8 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
         });
     }
 
-    private double problemCount() {
+    /** Returns the number of partitions that this node cannot copy, and on the controller also of other problems. */
+    public long problemCount() {
         Running now = running;
         MirrorMeters known = meters;
         if (now == null || known == null) {

@@ -9,6 +9,7 @@ import io.tailrace.cluster.metadata.ControllerRequest.ReportFailedReplicas;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -40,6 +41,7 @@ final class FailureReports {
     private final LogHoles holes = new LogHoles();
     private boolean inFlight;
     private volatile Set<TopicPartition> corrupt = Set.of();
+    private volatile List<Path> offline = List.of();
 
     FailureReports(Context shard, ControllerClient controller, int nodeId) {
         this.shard = shard;
@@ -52,8 +54,14 @@ final class FailureReports {
         return corrupt;
     }
 
+    /** Returns the directories that were offline at the last check. Any thread may call this. */
+    List<Path> offlineDirectories() {
+        return offline;
+    }
+
     /** Checks for failed replicas, and reports them if there are any. */
     void check(HostedPartitions partitions) {
+        offline = partitions.shardLog().offlineDirectories();
         long nowMs = SteadyClock.nowMs();
         long brokerEpoch = partitions.brokerEpoch();
         if (inFlight || brokerEpoch < 0) {

@@ -6,6 +6,8 @@ import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.ThreadingModel;
 import io.vertx.core.VerticleBase;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 
@@ -45,6 +47,11 @@ public final class PartitionLogVerticle extends VerticleBase {
     /** Returns the partitions whose logs are known to be corrupt. Any thread may call this after the start. */
     public Set<TopicPartition> corruptLogs() {
         return shard.corruptLogs();
+    }
+
+    /** Returns the log directories that this shard has taken offline. Any thread may call this. */
+    public List<Path> offlineDirectories() {
+        return shard.offlineDirectories();
     }
 
     @Override

@@ -41,7 +41,9 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.eventbus.MessageConsumer;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
@@ -197,6 +199,10 @@ final class Shard implements ReadPipeline.Host {
     /** Returns the partitions whose logs are known to be corrupt. Any thread may call this. */
     Set<TopicPartition> corruptLogs() {
         return failures.corrupt();
+    }
+
+    List<Path> offlineDirectories() {
+        return failures.offlineDirectories();
     }
 
     @Override

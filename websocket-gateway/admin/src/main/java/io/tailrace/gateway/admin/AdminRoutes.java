@@ -69,6 +69,9 @@ public final class AdminRoutes {
 
         add("GET", "cluster", cluster::cluster);
         add("GET", "traffic", cluster::traffic);
+        HealthPages health = new HealthPages(deps.nodeId(), apis);
+        add("GET", "status", health::status);
+        add("GET", "events", health::events);
         add("GET", "pages", new AudiencePage(deps.users(), deps.metadata())::describe);
         add("GET", "connections", connections::list);
         add("POST", "connections/disconnect", connections::disconnect);

@@ -66,6 +66,7 @@ public final class Assets {
             "formats.js",
             "group.js",
             "groups.js",
+            "health.js",
             "icon.svg",
             "import.js",
             "lists.js",

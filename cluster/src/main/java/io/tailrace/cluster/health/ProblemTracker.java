@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.health;
+
+import io.tailrace.protocol.health.ClusterEvent;
+import io.tailrace.protocol.health.ClusterEvent.Origin;
+import io.tailrace.protocol.health.Problem;
+import io.tailrace.protocol.health.ProblemCode;
+import io.tailrace.protocol.health.Severity;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/** Remembers since when each problem has lasted, and creates an event when one begins or ends. */
+public final class ProblemTracker {
+
+    private final int nodeId;
+    private final Consumer<ClusterEvent> events;
+    private Map<String, Problem> open = Map.of();
+
+    /** Starts at 0, because a problem that the first update finds may have begun at any version, and others may have seen that. */
+    private long version;
+
+    public ProblemTracker(int nodeId, Consumer<ClusterEvent> events) {
+        this.nodeId = nodeId;
+
+        this.events = events;
+    }
+
+    /** Returns the problems with their start times, worst first. Those with the same code and node become one. */
+    public List<Problem> update(List<Problem> found, long imageVersion, long timeMs) {
+        Origin origin = Origin.between(version, imageVersion);
+        Map<String, Problem> now = new LinkedHashMap<>();
+        found.stream().sorted(Problem.WORST_FIRST).forEach(problem -> {
+            Problem known = open.get(problem.key());
+            now.merge(problem.key(), problem.since(known == null ? timeMs : known.sinceMs()), Problem::and);
+        });
+        for (Problem problem : open.values()) {
+            if (!now.containsKey(problem.key())) {
+                String where = problem.node() == Problem.NO_NODE ? "" : " for node " + problem.node();
+                String message = problem.code() + " has ended" + where + ", after "
+                        + Math.max(0, timeMs - problem.sinceMs()) / 1_000 + " s";
+                emit(problem, timeMs, origin, "problem-ended", Severity.INFO, message);
+            }
+        }
+        for (Problem problem : now.values()) {
+            if (!open.containsKey(problem.key())) {
+                emit(
+                        problem,
+                        timeMs,
+                        origin,
+                        "problem-began",
+                        problem.severity(),
+                        problem.code() + " has begun: " + problem.describe());
+            }
+        }
+        open = now;
+        version = imageVersion;
+        return List.copyOf(now.values());
+    }
+
+    private void emit(Problem problem, long timeMs, Origin origin, String type, Severity severity, String message) {
+        // MetadataEvents reports fenced nodes.
+        if (!problem.is(ProblemCode.NODE_DOWN) && !problem.is(ProblemCode.NODE_STOPPED)) {
+            events.accept(
+                    new ClusterEvent(timeMs, nodeId, origin, type, severity, problem.node(), problem.code(), message));
+        }
+    }
+}

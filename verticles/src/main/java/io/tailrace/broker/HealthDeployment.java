@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker;
+
+import io.tailrace.broker.config.BrokerConfig;
+import io.tailrace.broker.health.HealthMonitor;
+import io.tailrace.broker.health.HealthQueries;
+import io.tailrace.broker.health.HealthSources;
+import io.tailrace.broker.nodes.NodeApis;
+import io.tailrace.gateway.http.NotReadyException;
+import io.tailrace.protocol.health.HealthProtocol;
+import io.tailrace.protocol.health.Problem;
+import io.tailrace.protocol.health.ProblemCode;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Connects the parts of a node that can have problems to its {@link HealthMonitor}. Thread-safe. */
+final class HealthDeployment implements HealthSources {
+
+    /** With these, {@code /readyz} responds with 503. */
+    private static final Set<ProblemCode> UNREADY = EnumSet.of(ProblemCode.DISK_HUNG, ProblemCode.CLUSTER_CONFLICT);
+
+    /** These limit the node's own service, so {@code /readyz} names them. Probes expect "ok" despite all others. */
+    private static final Set<ProblemCode> LIMITING = EnumSet.of(
+            ProblemCode.DISK_HUNG,
+            ProblemCode.DISK_FAILED,
+            ProblemCode.DISK_FULL,
+            ProblemCode.DISK_SLOW,
+            ProblemCode.LINK_BROKEN,
+            ProblemCode.NO_CONTROLLER,
+            ProblemCode.LOG_CORRUPT,
+            ProblemCode.TIERING_FAILING,
+            ProblemCode.TOKENS_REJECTED,
+            ProblemCode.CERTIFICATE_EXPIRED);
+
+    private final Vertx vertx;
+    private final BrokerConfig config;
+    private final NodeMetadata metadata;
+    private final NodeApis nodes;
+    private final List<Supplier<List<Problem>>> parts = new CopyOnWriteArrayList<>();
+
+    private volatile @Nullable DiskSpace space;
+    private volatile @Nullable HealthMonitor monitor;
+    private volatile @Nullable HealthQueries queries;
+
+    HealthDeployment(Vertx vertx, BrokerConfig config, NodeMetadata metadata, NodeApis nodes) {
+        this.vertx = vertx;
+        this.config = config;
+        this.metadata = metadata;
+        this.nodes = nodes;
+        watch(metadata.detector()::problems);
+    }
+
+    /** Adds a source of problems, which must be thread-safe and must not block. */
+    void watch(Supplier<List<Problem>> part) {
+        parts.add(part);
+    }
+
+    /** Adds a source of messages about one kind of problem of this node. */
+    void watch(ProblemCode code, Supplier<List<String>> messages) {
+        watch(() -> messages.get().stream()
+                .map(it -> code.at(config.node().id(), it))
+                .toList());
+    }
+
+    Component component(DiskSpace disks) {
+        return new Component("health", () -> start(disks), this::stop);
+    }
+
+    private Future<?> start(DiskSpace disks) {
+        space = disks;
+        watch(ProblemCode.DISK_FULL, disks::shortages);
+        int nodeId = config.node().id();
+        return HealthMonitor.start(
+                        vertx, nodeId, metadata.view(), this, config.metadata().dir())
+                .onSuccess(started -> {
+                    metadata.detector().onChange(started::changed);
+                    queries = new HealthQueries(vertx, nodeId, metadata.view(), nodes, this, started);
+                    monitor = started;
+                });
+    }
+
+    void stopping() {
+        HealthMonitor running = monitor;
+        if (running != null) {
+            running.stopping();
+        }
+    }
+
+    private Future<?> stop() {
+        HealthMonitor running = monitor;
+        return running == null ? Future.succeededFuture() : running.stop();
+    }
+
+    /** Returns the monitor, once its component has started. */
+    HealthMonitor monitor() {
+        return Objects.requireNonNull(monitor, "not started");
+    }
+
+    Future<List<Map.Entry<String, String>>> answer(HealthProtocol.Query query) {
+        HealthQueries ready = queries;
+        return ready == null ? Future.failedFuture("the node is starting") : ready.answer(query);
+    }
+
+    /** Returns the problems that {@code /readyz} names, or fails with {@link NotReadyException}. */
+    Future<List<String>> readiness() {
+        return monitor().report().compose(report -> {
+            List<String> reasons = own(report.problems(), UNREADY);
+            return reasons.isEmpty()
+                    ? Future.succeededFuture(own(report.problems(), LIMITING))
+                    : Future.failedFuture(new NotReadyException(reasons.getFirst()));
+        });
+    }
+
+    /** Returns the problems that {@code /readyz} names, without a monitor. */
+    List<String> limits() {
+        return own(problems(), LIMITING);
+    }
+
+    private List<String> own(List<Problem> problems, Set<ProblemCode> codes) {
+        return problems.stream()
+                .filter(it -> it.node() == config.node().id() && codes.stream().anyMatch(it::is))
+                .map(Problem::message)
+                .toList();
+    }
+
+    @Override
+    public List<Problem> problems() {
+        return parts.stream().flatMap(part -> part.get().stream()).toList();
+    }
+
+    @Override
+    public Future<?> measure() {
+        DiskSpace disks = Objects.requireNonNull(space, "not started");
+        return vertx.executeBlocking(disks::look, false);
+    }
+
+    @Override
+    public long metadataAgeMs() {
+        return metadata.detector().lostMs();
+    }
+
+    @Override
+    public long term() {
+        return metadata.detector().term();
+    }
+
+    @Override
+    public String describeSilence(int node) {
+        return metadata.detector().describeSilence(node);
+    }
+
+    @Override
+    public int minInSync() {
+        return metadata.setting("min.insync.replicas")
+                .map(String::strip)
+                .map(Integer::parseInt)
+                .orElse(1);
+    }
+}
