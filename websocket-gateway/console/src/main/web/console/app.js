@@ -232,8 +232,8 @@ async function look() {
   try {
     if (!may('describe')) await greet(); // so that a new permission counts soon
     const cluster = may('describe') ? await api('cluster') : null;
-    const bad = cluster?.offlinePartitions > 0;
-    refresh(state, h('span', { class: `dot ${bad ? 'bad' : 'good'}` }), h('span', null, h('b', null, cluster ? nodeNames() : 'This node'), h('small', null, bad ? `${cluster.offlinePartitions} partitions offline` : answering().length > 1 ? 'answer in turn' : 'in service')));
+    const bad = cluster?.controller < 0 ? 'no controller' : cluster?.offlinePartitions > 0 && `${cluster.offlinePartitions} partitions offline`;
+    refresh(state, h('span', { class: `dot ${bad ? 'bad' : 'good'}` }), h('span', null, h('b', null, cluster ? nodeNames() : 'This node'), h('small', null, bad || (answering().length > 1 ? 'answer in turn' : 'in service'))));
   } catch (failure) {
     answers = failure.status > 0 && failure.status < 500;
     if (failure.status === 401) logInAgain();

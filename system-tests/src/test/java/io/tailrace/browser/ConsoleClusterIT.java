@@ -140,7 +140,9 @@ final class ConsoleClusterIT {
                 "the problems",
                 () -> browser.shows("node-down") && browser.shows("1 partition of spread has no leader"));
         browser.until("the timeline", () -> browser.shows("node 3 no longer leads"));
-        browser.picture("problems-and-events");
+        browser.picture("problems");
+        browser.run("document.querySelector('.timeline').scrollIntoView()");
+        browser.picture("events");
         assertThat(browser.barriers()).isEmpty();
         browser.open(console() + "topics?troubled=true");
         browser.until("the same in the list", () -> browser.shows("spread") && browser.shows("1 without a leader"));
