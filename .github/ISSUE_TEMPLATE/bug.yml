@@ -21,6 +21,13 @@ body:
     validations:
       required: true
   - type: textarea
+    id: bundle
+    attributes:
+      label: Debug bundle
+      description: >-
+        Run `bin/tailrace debug bundle` while the fault lasts, and attach the zip file. It has no secrets and no records,
+        but it names hosts, topics, groups and users. The next two fields are only for nodes that the bundle lacks.
+  - type: textarea
     id: configuration
     attributes:
       label: Configuration

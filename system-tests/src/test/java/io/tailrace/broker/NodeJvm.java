@@ -50,7 +50,11 @@ public final class NodeJvm {
 
     /** Returns the command that runs {@code tailrace} with these JVM flags. The caller appends the arguments. */
     public static List<String> tailrace(List<String> flags) {
-        return command(flags, PACKAGED, MAIN);
+        List<String> command = command(flags, PACKAGED, MAIN);
+        if (PACKAGED.isEmpty()) {
+            command.add(1, "-Dlogback.configurationFile=logback.xml"); // the tests' configuration would take its place
+        }
+        return command;
     }
 
     /** Returns the command that runs a test program with these JVM flags. The caller appends the arguments. */

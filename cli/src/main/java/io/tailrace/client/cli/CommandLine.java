@@ -81,6 +81,7 @@ public record CommandLine(
             "mirror",
             "backup",
             "tiering",
+            "debug",
             "profiles",
             "completion",
             "demo");
@@ -118,6 +119,7 @@ public record CommandLine(
             case "backup", "backups" -> BackupVerbs.backup();
             case "tiering" -> TieringVerbs.verbs();
             case "restore" -> BackupVerbs.restore();
+            case "debug" -> DebugBundle.verbs();
             case "demo" -> Demo.verbs();
             default -> List.of();
         };
