@@ -86,7 +86,7 @@ public final class MetadataEvents {
             return; // it was published before the first image was read
         }
         last = image;
-        if (image.controllerId() != before.controllerId()) {
+        if (image.controllerId() != before.controllerId() || before.brokers().size() <= 1) {
             elected(term, timeMs);
         }
         Origin origin = Origin.between(before.version(), image.version());
@@ -107,13 +107,7 @@ public final class MetadataEvents {
 
     private void elected(long term, long timeMs) {
         if (last.controllerId() >= 0 && last.brokers().size() > 1) {
-            emit(
-                    timeMs,
-                    new Origin(term, term),
-                    ELECTED,
-                    Severity.INFO,
-                    last.controllerId(),
-                    "is the controller, elected in term " + term);
+            emit(timeMs, new Origin(term, term), ELECTED, Severity.INFO, last.controllerId(), "is the controller");
         }
     }
 

@@ -89,7 +89,7 @@ class MetadataEventsTest {
         assertThat(events)
                 .extracting(ClusterEvent::message)
                 .containsExactly(
-                        "node 1 is the controller, elected in term 2",
+                        "node 1 is the controller",
                         "node 3 is fenced, because its process has ended",
                         "node 3 no longer leads 10000 partitions of orders, because it is fenced; new leaders: node 1 for 5000, node 2 for 5000",
                         "node 3 has left the in-sync replicas of 10000 partitions of orders, because it is fenced",

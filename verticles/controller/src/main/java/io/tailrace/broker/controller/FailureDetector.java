@@ -57,6 +57,9 @@ public final class FailureDetector implements Lease {
     /** The lease counts as lost after this many rounds without it. */
     private static final int LOST_ROUNDS = 4;
 
+    /** A node that has just started is not reported while it waits this long for its first lease. */
+    private static final long FIRST_LEASE_MS = 5_000;
+
     /**
      * The sources of evidence besides the pings.
      *
@@ -96,6 +99,7 @@ public final class FailureDetector implements Lease {
     private volatile boolean expectsAnswers;
     private volatile long heldMs = SteadyClock.nowMs();
     private volatile long diskMs;
+    private volatile boolean hasHeld;
 
     private volatile long expiresMs = LeaseHolder.NEVER;
     private volatile int roundsWithoutLease;
@@ -208,7 +212,7 @@ public final class FailureDetector implements Lease {
             problems.add(ProblemCode.DISK_HUNG.at(
                     nodeId,
                     "the disk of " + sources.disks().suspect() + " does not respond, so other nodes have taken over"));
-        } else if (isLost()) {
+        } else if (lostMs() > 0) {
             problems.add(ProblemCode.NO_CONTROLLER.at(
                     nodeId,
                     self + " has no lease, because it cannot reach the controller and a majority of the voters"));
@@ -237,7 +241,8 @@ public final class FailureDetector implements Lease {
 
     /** Returns for how long the lease has been lost, or 0 if it is not. */
     public long lostMs() {
-        return isLost() ? Math.max(1, SteadyClock.nowMs() - heldMs) : 0;
+        long ageMs = Math.max(1, SteadyClock.nowMs() - heldMs);
+        return isLost() && (hasHeld || isWithdrawn || ageMs >= FIRST_LEASE_MS) ? ageMs : 0;
     }
 
     /** Returns the term of the metadata log. */
@@ -365,6 +370,7 @@ public final class FailureDetector implements Lease {
         int before = roundsWithoutLease;
         roundsWithoutLease = isGranted() ? 0 : Math.min(LOST_ROUNDS, before + 1);
         if (roundsWithoutLease == 0) {
+            hasHeld = true;
             heldMs = SteadyClock.nowMs();
         }
         if ((roundsWithoutLease == LOST_ROUNDS) != (before == LOST_ROUNDS)) {
