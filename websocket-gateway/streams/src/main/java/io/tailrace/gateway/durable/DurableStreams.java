@@ -188,6 +188,11 @@ public final class DurableStreams {
         return isDraining ? Future.succeededFuture(STOPPING) : ask(request);
     }
 
+    /** Returns true once the node has begun to stop. It may not wait for work that begins afterwards. */
+    boolean isDraining() {
+        return isDraining;
+    }
+
     /** Runs work for which {@link #drain} waits. */
     <T> Future<T> beforeStop(Supplier<Future<T>> work) {
         inFlight.incrementAndGet();
@@ -245,8 +250,9 @@ public final class DurableStreams {
     /** @param isInDoubt whether an earlier attempt may have been written */
     private Future<StreamReply> attempt(
             StreamRequest request, long startMs, long deadlineMs, long backoffMs, boolean isInDoubt) {
+        boolean isCurrent = deps.metadata.isCurrent();
         TopicImage topic = deps.metadata.image().topics().get(request.topic());
-        StreamReply rejection = rejection(request.topic(), topic);
+        StreamReply rejection = rejection(request.topic(), topic, isCurrent);
         if (rejection != null) {
             return Future.succeededFuture(isInDoubt && request.operation().isWrite() ? inDoubt(rejection) : rejection);
         }
@@ -284,8 +290,17 @@ public final class DurableStreams {
         return StreamReply.error(Status.UNKNOWN, "the write may or may not have happened: " + last.text());
     }
 
-    /** Returns why a topic serves no streams, or null. */
-    static @Nullable StreamReply rejection(String name, @Nullable TopicImage topic) {
+    /**
+     * Returns why a topic serves no streams, or null.
+     *
+     * @param isCurrent must be read before the topic, because a lease vouches only for later images
+     */
+    static @Nullable StreamReply rejection(String name, @Nullable TopicImage topic, boolean isCurrent) {
+        if (topic == null && !isCurrent) {
+            return StreamReply.error(
+                    Status.UNAVAILABLE,
+                    "this node is not in touch with the cluster, and cannot tell whether there is a topic " + name);
+        }
         if (topic == null) {
             return StreamReply.error(
                     Status.NOT_FOUND,

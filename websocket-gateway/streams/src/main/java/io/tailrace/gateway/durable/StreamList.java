@@ -81,8 +81,9 @@ final class StreamList {
             Answers.refuse(ctx, "not allowed on " + name);
             return;
         }
+        boolean isCurrent = shared.topics().metadata().isCurrent();
         TopicImage topic = shared.topics().metadata().image().topics().get(name);
-        StreamReply rejection = DurableStreams.rejection(name, topic);
+        StreamReply rejection = DurableStreams.rejection(name, topic, isCurrent);
         if (rejection != null) {
             HttpReplies.error(ctx, rejection);
             return;

@@ -5,6 +5,7 @@ import static io.tailrace.gateway.durable.ModelPartition.texts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.bus.DescribePartitions;
+import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
@@ -36,14 +37,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The streams of node 1, whose logs never reply. */
+/** The streams of node 1, whose logs never reply unless a test says so. */
 @Timeout(120)
 final class StreamServiceTest {
 
@@ -161,6 +164,32 @@ final class StreamServiceTest {
         assertThat(inFlight.await().status()).isEqualTo(Status.CLOSED);
     }
 
+    @Test
+    void aNodeWithoutItsLeaseDoesNotSayThatATopicIsMissing() {
+        DurableStreams streams =
+                start((node, partition, epoch, request, timeoutMs) -> Future.failedFuture("no request is expected"));
+        assertThat(streams.ask(APPEND).await().status()).isEqualTo(Status.NOT_FOUND);
+        cluster.hasLease = false;
+        assertThat(streams.ask(APPEND).await().status()).isEqualTo(Status.UNAVAILABLE);
+    }
+
+    @Test
+    void aLeaderWithoutItsLeaseDoesNotSayThatACachedStreamIsMissing() throws Exception {
+        cluster.set(true, partition(0, 1));
+        cluster.isEmpty = true;
+        DurableStreams streams =
+                start((node, partition, epoch, request, timeoutMs) -> Future.failedFuture("no request is expected"));
+        Supplier<Status> head = () -> streams.serve(PARTITION, 0, StreamRequest.head("t", "s"))
+                .await()
+                .status();
+        assertThat(head.get()).isEqualTo(Status.NOT_FOUND);
+        cluster.hasLease = false;
+        while (head.get() == Status.NOT_FOUND) {
+            Thread.sleep(10); // the shard's last reply counts for a moment
+        }
+        assertThat(head.get()).isEqualTo(Status.UNAVAILABLE);
+    }
+
     private DurableStreams start(DurableStreams.Leaders leaders) {
         return new DurableStreams(
                 vertx,
@@ -185,6 +214,10 @@ final class StreamServiceTest {
     private static final class Cluster implements LogShards, MetadataView {
         private final BlockingQueue<Integer> reads = new LinkedBlockingQueue<>();
         private volatile ClusterImage image = ClusterImage.empty("a");
+        private volatile boolean hasLease = true;
+
+        /** Makes the logs report offset 0. As in a shard, that needs the lease. */
+        private volatile boolean isEmpty;
 
         void set(boolean hasStreams, PartitionImage... partitions) {
             ClusterImage last = image;
@@ -205,7 +238,17 @@ final class StreamServiceTest {
         }
 
         @Override
+        public boolean isCurrent() {
+            return hasLease;
+        }
+
+        @Override
+        @SuppressWarnings("unchecked")
         public <R> Future<R> ask(PartitionKey partition, LogRequest<R> request) {
+            if (isEmpty && request instanceof ListOffsets) {
+                Errors error = hasLease ? Errors.NONE : Errors.NOT_LEADER_OR_FOLLOWER;
+                return Future.succeededFuture((R) new ListOffsets.Reply(List.of(new ListOffsets.Result(error, 0, 0, 0))));
+            }
             if (request instanceof Read) {
                 reads.add(partition.partition());
             }
