@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -48,9 +47,7 @@ final class StreamPagesIT {
         Path packages = StreamPackages.DIR.resolve("node_modules");
         try (BrokerFixture node = BrokerFixture.start(dir.resolve("data"));
                 Chromium browser = new Chromium()) {
-            String guide = Files.readString(TOP.resolve("docs/durable-streams.md"))
-                    .replace("localhost:8080", "localhost:" + node.httpPort());
-            String page = block(guide, "<script");
+            String page = example(node, "<script");
             assertThat(page.lines()).hasSizeLessThanOrEqualTo(10);
             Path site =
                     Files.createDirectories(dir.resolve("site/node_modules")).getParent();
@@ -62,7 +59,7 @@ final class StreamPagesIT {
                     site,
                     "bash",
                     "-ec",
-                    block(guide, "-X PUT").lines().findFirst().orElseThrow());
+                    example(node, "-X PUT").lines().findFirst().orElseThrow());
             String port = Integer.toString(FreePorts.one());
             serve(
                     new ProcessBuilder(
@@ -73,7 +70,7 @@ final class StreamPagesIT {
             browser.open("http://localhost:" + port);
             // Instead of sleeping, the writer waits in the middle until its input is closed.
             Process writer = new ProcessBuilder(
-                            "bash", "-ec", "sleep() { [ $i != 30 ] || cat; }\n" + block(guide, "seq 60"))
+                            "bash", "-ec", "sleep() { [ $i != 30 ] || cat; }\n" + example(node, "seq 60"))
                     .redirectError(ProcessBuilder.Redirect.INHERIT)
                     .start();
             processes.add(writer);
@@ -179,15 +176,8 @@ final class StreamPagesIT {
         return IntStream.rangeClosed(1, to).mapToObj(number -> number + " ").collect(Collectors.joining());
     }
 
-    /** Returns the first fenced block that contains the text. */
-    private static String block(String guide, String text) {
-        return Pattern.compile("(?ms)^```\\w+\n(.*?)^```$")
-                .matcher(guide)
-                .results()
-                .map(block -> block.group(1))
-                .filter(block -> block.contains(text))
-                .findFirst()
-                .orElseThrow();
+    private static String example(BrokerFixture node, String text) throws Exception {
+        return StreamPackages.example(text).replace("localhost:8080", "localhost:" + node.httpPort());
     }
 
     /** Starts a server, and waits until it prints that it is ready. */

@@ -2,12 +2,14 @@
 package io.tailrace.broker.durable;
 
 import io.tailrace.support.Command;
+import io.tailrace.support.Golden;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** The pinned npm and Python packages of the Durable Streams protocol. */
 public final class StreamPackages {
@@ -20,6 +22,17 @@ public final class StreamPackages {
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     private StreamPackages() {}
+
+    /** Returns the first fenced block of the guide that contains the text. */
+    public static String example(String text) throws IOException {
+        return Pattern.compile("(?ms)^```\\w+\n(.*?)^```$")
+                .matcher(Files.readString(Golden.REPOSITORY.resolve("docs/durable-streams.md")))
+                .results()
+                .map(block -> block.group(1))
+                .filter(block -> block.contains(text))
+                .findFirst()
+                .orElseThrow();
+    }
 
     /** Runs a check of {@code packages.js} against a node. */
     static void check(String name, int port, String... tokens) throws IOException, InterruptedException {

@@ -50,6 +50,9 @@ final class HttpReplies {
         }
         request.producer().ifPresent(sent -> describe(response, sent, reply));
         if (!reply.status().isSuccess()) {
+            // The stock Yjs server forwards writes without their Origin, and exposes no producer headers itself.
+            // A page that cannot read Producer-Expected-Seq waits for good after one request has overtaken another.
+            StreamAccess.exposeHeaders(response);
             error(ctx, reply);
             return;
         }

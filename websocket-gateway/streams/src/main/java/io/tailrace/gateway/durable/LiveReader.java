@@ -141,9 +141,11 @@ final class LiveReader implements Pulsed {
         }
     }
 
+    /** Begins no event that a stop could cut. The stock Yjs server does not pass a reset on, so its page would wait for good. */
     private Future<Void> writeLarge(EventEncoder encoder, StreamReply reply) {
-        return streams.beforeStop(
-                () -> StalledReaders.watch(ctx, write(encoder, reply, BodyPieces.of(reply, new byte[0]))));
+        return streams.beforeStop(() -> streams.isDraining()
+                ? Future.failedFuture("the node is stopping")
+                : StalledReaders.watch(ctx, write(encoder, reply, BodyPieces.of(reply, new byte[0]))));
     }
 
     private Future<Void> write(EventEncoder encoder, StreamReply reply, BodyPieces body) {

@@ -86,8 +86,13 @@ record StreamAccess(LoopDependencies shared, OriginPolicy origins) {
             response.putHeader("access-control-allow-origin", "*");
         }
         if (isPublic || OriginPolicy.isForeign(request)) {
-            response.putHeader("access-control-expose-headers", EXPOSED_HEADERS);
+            exposeHeaders(response);
         }
+    }
+
+    /** Shows the protocol's headers to a page of another origin, if that page may read the response. */
+    static void exposeHeaders(HttpServerResponse response) {
+        response.putHeader("access-control-expose-headers", EXPOSED_HEADERS);
     }
 
     /** The request for an image or a video has no origin, but names its page. */
