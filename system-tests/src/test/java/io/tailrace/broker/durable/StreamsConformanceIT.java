@@ -6,15 +6,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.cluster.metadata.StreamTopics;
+import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,12 +30,25 @@ final class StreamsConformanceIT {
 
     private static final int TESTS = 250;
 
+    /** Matches the tests that wait for a long poll to end, for 11 s in all. They run beside the others. */
+    private static final String WAITS = ".*(offset=now with long-poll (mode|on empty)|on 204 timeout)";
+
+    private final List<Process> processes = new ArrayList<>();
+
     @TempDir
     Path dir;
 
     @BeforeAll
     static void install() throws Exception {
         StreamPackages.install();
+    }
+
+    @AfterEach
+    void stop() {
+        for (Process process : processes) {
+            process.descendants().forEach(ProcessHandle::destroy);
+            process.destroy();
+        }
     }
 
     @Test
@@ -67,23 +83,32 @@ final class StreamsConformanceIT {
     }
 
     private void assertConforms(int port) throws Exception {
-        Path report = dir.resolve("report.json");
-        Path output = dir.resolve("output.txt");
-        // The suite's own limit of 5 s for a test measures the speed of the machine.
-        ProcessBuilder suite = new ProcessBuilder(
-                        "npx",
-                        "--no",
-                        "--",
-                        "vitest",
+        Process waits = start("waits", "^(?!Fork - )" + WAITS, port);
+        Process others = start("others", "^(?!Fork - |" + WAITS + ")", port);
+        assertThat(passedTests("waits", waits) + passedTests("others", others)).isEqualTo(TESTS);
+    }
+
+    private Process start(String part, String pattern, int port) throws Exception {
+        Process process = Command.of(
+                        "node",
+                        "node_modules/vitest/vitest.mjs",
                         "run",
-                        "--testNamePattern=^(?!Fork - )",
-                        "--testTimeout=60000",
+                        "--testNamePattern=" + pattern,
+                        "--testTimeout=60000", // the suite's own limit of 5 s measures the speed of the machine
+                        "--maxConcurrency=20", // its tests of expiry all sleep at the same time
                         "--reporter=json",
-                        "--outputFile=" + report)
-                .redirectErrorStream(true)
-                .redirectOutput(output.toFile());
-        suite.environment().put("STREAMS_URL", "http://127.0.0.1:" + port);
-        int exitCode = run(suite);
+                        "--outputFile=" + dir.resolve(part + ".json"))
+                .in(StreamPackages.DIR)
+                .env("STREAMS_URL", "http://127.0.0.1:" + port)
+                .start(dir.resolve(part + ".txt"));
+        processes.add(process);
+        return process;
+    }
+
+    private int passedTests(String part, Process process) throws Exception {
+        int exitCode = process.waitFor();
+        Path report = dir.resolve(part + ".json");
+        Path output = dir.resolve(part + ".txt");
         assertThat(report).as(Files.readString(output)).exists();
 
         JsonObject results = new JsonObject(Files.readString(report));
@@ -99,17 +124,7 @@ final class StreamsConformanceIT {
                                         .toList())
                         .toList();
         assertThat(failures).isEmpty();
-        assertThat(results.getInteger("numPassedTests")).isEqualTo(TESTS);
         assertThat(exitCode).as(Files.readString(output)).isZero();
-    }
-
-    private static int run(ProcessBuilder command) throws Exception {
-        Process process = command.directory(StreamPackages.DIR.toFile()).start();
-        try {
-            return process.waitFor();
-        } finally {
-            process.descendants().forEach(ProcessHandle::destroy);
-            process.destroy();
-        }
+        return results.getInteger("numPassedTests");
     }
 }

@@ -247,7 +247,8 @@ final class StreamServiceTest {
         public <R> Future<R> ask(PartitionKey partition, LogRequest<R> request) {
             if (isEmpty && request instanceof ListOffsets) {
                 Errors error = hasLease ? Errors.NONE : Errors.NOT_LEADER_OR_FOLLOWER;
-                return Future.succeededFuture((R) new ListOffsets.Reply(List.of(new ListOffsets.Result(error, 0, 0, 0))));
+                return Future.succeededFuture(
+                        (R) new ListOffsets.Reply(List.of(new ListOffsets.Result(error, 0, 0, 0))));
             }
             if (request instanceof Read) {
                 reads.add(partition.partition());
