@@ -41,9 +41,9 @@ final class EndReader {
                 .toList();
     }
 
-    /** Returns the end that a response claims. One with records claims none, because the consumer fetches again. */
+    /** Returns the end that a response claims. One with records claims none, because the consumer fetches again. A high watermark of -1 means "unknown". */
     static OptionalLong endOf(PartitionData fetched) {
-        return fetched.errorCode() == 0 && fetched.records().sizeInBytes() == 0
+        return fetched.errorCode() == 0 && fetched.records().sizeInBytes() == 0 && fetched.highWatermark() >= 0
                 ? OptionalLong.of(fetched.highWatermark())
                 : OptionalLong.empty();
     }
