@@ -4,6 +4,8 @@ package io.tailrace.broker.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.cluster.metadata.StreamTopics;
+import io.tailrace.support.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three processes are killed, and two return. */
+/** Three processes are killed, and two return. At last, only one of them runs. */
 @Tag("cluster")
 @Timeout(600)
 final class PowerCutIT {
@@ -32,6 +34,7 @@ final class PowerCutIT {
             new TopicPartition("two", 0),
             new TopicPartition("two", 1),
             new TopicPartition("two", 2));
+    private static final int HTTP_PORT = FreePorts.one();
     private static final Map<TopicPartition, OffsetAndMetadata> COMMITTED =
             Map.of(PARTITIONS.getFirst(), new OffsetAndMetadata(1));
 
@@ -43,6 +46,11 @@ final class PowerCutIT {
                 nodes.eventually(
                         () -> assertThat(admin.describeCluster().nodes().get()).hasSize(3));
                 admin.createTopics(List.of(topic("one", 1), topic("two", 2)))
+                        .all()
+                        .get();
+                // The first topic of streams can only be created while all nodes run.
+                admin.createTopics(List.of(
+                                new NewTopic("streams", 1, (short) 3).configs(Map.of(StreamTopics.KEY, "true"))))
                         .all()
                         .get();
                 writeToAll(nodes);
@@ -73,13 +81,18 @@ final class PowerCutIT {
                                 .partitionsToOffsetAndMetadata()
                                 .get())
                         .isEqualTo(COMMITTED);
+
+                LoneLeader leader = new LoneLeader(nodes, admin, HTTP_PORT);
+                leader.assertReportsEnds();
+                nodes.pause(2);
+                leader.assertReportsNoEnd();
             }
         }
     }
 
     private static void start(ClusterProcesses nodes, int... ids) throws Exception {
         for (int id : ids) {
-            nodes.start(id, "offsets.topic.num.partitions", "3");
+            nodes.start(id, "offsets.topic.num.partitions", "3", "http.port", id == 1 ? "" + HTTP_PORT : "0");
         }
     }
 
