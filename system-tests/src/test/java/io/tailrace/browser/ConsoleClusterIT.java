@@ -136,9 +136,7 @@ final class ConsoleClusterIT {
         browser.open(console());
         browser.until("since when the node is away", () -> browser.shows("away since "));
         browser.until("its disk", () -> browser.shows("in logs when it was last seen"));
-        browser.until(
-                "the problems",
-                () -> browser.shows("node-down") && browser.shows("1 partition of spread has no leader"));
+        browser.until("the problems", () -> browser.shows("node-down") && browser.shows("partitions-offline"));
         browser.until("the timeline", () -> browser.shows("node 3 no longer leads"));
         browser.picture("problems");
         browser.run("document.querySelector('.timeline').scrollIntoView()");
