@@ -15,11 +15,14 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.ElectionType;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchRequestData.FetchPartition;
@@ -52,18 +55,25 @@ final class LoneLeader {
     private final String url;
     private final Uuid topicId;
 
-    /** Creates a topic on the nodes 1 and 2, with one stream. */
+    /** Creates a topic with one stream. All three nodes must run. */
     LoneLeader(ClusterProcesses nodes, Admin admin, int httpPort) throws Exception {
         this.nodes = nodes;
         this.url = "http://127.0.0.1:" + httpPort;
-        NewTopic topic = new NewTopic(TOPIC, Map.of(0, List.of(1, 2))).configs(Map.of(StreamTopics.KEY, "true"));
+        NewTopic topic = new NewTopic(TOPIC, Map.of(0, List.of(1, 2, 3))).configs(Map.of(StreamTopics.KEY, "true"));
         this.topicId = admin.createTopics(List.of(topic)).topicId(TOPIC).get();
         nodes.eventually(() -> assertThat(Http.send(request(STREAM).PUT(BodyPublishers.ofString("text")))
                         .statusCode())
                 .isIn(200, 201));
     }
 
-    void assertReportsEnds() {
+    void assertReportsEnds(Admin admin) {
+        nodes.eventually(() -> {
+            admin.electLeaders(ElectionType.PREFERRED, Set.of(new TopicPartition(TOPIC, 0)))
+                    .partitions()
+                    .get();
+            assertThat(ClusterProcesses.describe(admin, TOPIC).partitions())
+                    .allMatch(it -> it.leader() != null && it.leader().id() == 1);
+        });
         nodes.eventually(() -> assertThat(pathsThatReportAnEnd()).hasSameElementsAs(ENDS.keySet()));
     }
 

@@ -4,7 +4,6 @@ package io.tailrace.broker.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
-import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.support.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
@@ -42,17 +41,14 @@ final class PowerCutIT {
     void twoOfThreeNodesServeAllPartitions(@TempDir Path dir) throws Exception {
         try (ClusterProcesses nodes = new ClusterProcesses(dir, 3)) {
             start(nodes, 1, 2, 3);
+            LoneLeader leader;
             try (Admin admin = nodes.admin()) {
                 nodes.eventually(
                         () -> assertThat(admin.describeCluster().nodes().get()).hasSize(3));
                 admin.createTopics(List.of(topic("one", 1), topic("two", 2)))
                         .all()
                         .get();
-                // The first topic of streams can only be created while all nodes run.
-                admin.createTopics(List.of(
-                                new NewTopic("streams", 1, (short) 3).configs(Map.of(StreamTopics.KEY, "true"))))
-                        .all()
-                        .get();
+                leader = new LoneLeader(nodes, admin, HTTP_PORT);
                 writeToAll(nodes);
                 nodes.eventually(() ->
                         admin.alterConsumerGroupOffsets("g", COMMITTED).all().get());
@@ -82,8 +78,7 @@ final class PowerCutIT {
                                 .get())
                         .isEqualTo(COMMITTED);
 
-                LoneLeader leader = new LoneLeader(nodes, admin, HTTP_PORT);
-                leader.assertReportsEnds();
+                leader.assertReportsEnds(admin);
                 nodes.pause(2);
                 leader.assertReportsNoEnd();
             }
