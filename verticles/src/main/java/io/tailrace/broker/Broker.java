@@ -117,8 +117,8 @@ public final class Broker {
         }
         if (!found.log().dir().equals(config.metadata().dir())) {
             LOG.warn(
-                    "the node uses its metadata log in {}, not a new one in {}. Set metadata.log.dir to the former, or move"
-                            + " __cluster_metadata while the node is stopped",
+                    "the node uses its metadata log in {}, not a new one in {}. Set metadata.log.dir to the former, or create"
+                            + " the latter and move __cluster_metadata into it while the node is stopped",
                     found.log().dir(),
                     config.metadata().dir());
         }

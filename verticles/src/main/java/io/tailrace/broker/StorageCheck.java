@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -37,6 +38,10 @@ public final class StorageCheck {
 
     /** The name of the file by which an operator accepts an older copy of a directory. */
     static final String USE_OLDER_COPY = "use-older-copy";
+
+    private static final String UNCERTAIN_ORDER =
+            " The node began a new metadata log between these two, so either may be"
+                    + " the older one. If in doubt, empty all directories of a cluster's node: it then copies its replicas.";
 
     private static final Pattern PARTITION = Pattern.compile(".+-(0|[1-9]\\d*)");
 
@@ -246,10 +251,22 @@ public final class StorageCheck {
             if (!Files.exists(dir.resolve(USE_OLDER_COPY))) {
                 throw new IOException(stamped + " is older than " + current.getFirst()
                         + ": the node has run without it since. Put the current directory back. To go on with this one,"
-                        + " and lose what it lacks, make an empty file " + dir.resolve(USE_OLDER_COPY) + ".");
+                        + " and lose what it lacks, make an empty file " + dir.resolve(USE_OLDER_COPY) + "."
+                        + (isFromOneLife(stamped, current.getFirst()) ? "" : UNCERTAIN_ORDER));
             }
             mayLackRecords = true;
         }
+    }
+
+    /** An emptied node counts its generations anew, and gets a new voter id. */
+    private boolean isFromOneLife(Path one, Path other) {
+        return Stream.of(one, other)
+                        .map(stamps::get)
+                        .filter(Objects::nonNull)
+                        .map(StorageStamp::voterId)
+                        .distinct()
+                        .count()
+                == 1;
     }
 
     private boolean isOlder(Path dir) {
