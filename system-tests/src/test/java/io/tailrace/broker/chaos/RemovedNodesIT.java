@@ -70,7 +70,10 @@ class RemovedNodesIT {
             cluster.kill(1);
             cluster.kill(2);
             cluster.stop(3);
-            assertThat(cluster.printed(3)).anyMatch(it -> it.endsWith("lead its partitions: no controller responds"));
+            // The reason depends on whether the node has noticed that both processes have ended.
+            assertThat(cluster.printed(3))
+                    .anyMatch(it -> it.endsWith("lead its partitions: no controller responds")
+                            || it.endsWith("stops without a handover, because most voters have stopped"));
         }
     }
 
