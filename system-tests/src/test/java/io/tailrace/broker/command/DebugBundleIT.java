@@ -104,6 +104,11 @@ final class DebugBundleIT {
                     .get();
         }
 
+        // Changes become events only when they have paused.
+        cluster.eventually(() -> assertThat(
+                        TypedLine.run(cluster.address(1), new byte[0], "events").lines())
+                .anyMatch(line -> line.contains("orders")));
+
         Bundle bundle = Bundle.collect(cluster.address(1), dir.resolve("whole.zip"));
 
         assertThat(bundle.command().code()).as(bundle.command().complaints()).isZero();

@@ -45,6 +45,7 @@ final class ClusterSlipsIT {
             System.getProperty("tailrace.slips", "one: (all from last week|metadata log lost)");
     private static final Layout LAYOUT = Layout.THREE_DISKS;
     private static final String LIST = "controller.quorum.bootstrap.servers";
+    private static final String NO_SECRET = "cluster.listener is set, so cluster.secret";
     private static final int[] ALL = {1, 2, 3};
 
     private final List<NodeSetup> sites = new ArrayList<>();
@@ -147,7 +148,7 @@ final class ClusterSlipsIT {
                 (site, unused) -> site.set("cluster.secret", "another secret of a test"),
                 "waits",
                 "");
-        add(rows, "cluster.secret removed", (site, unused) -> site.set("cluster.secret", ""), "waits", "");
+        add(rows, "cluster.secret removed", (site, unused) -> site.set("cluster.secret", ""), NO_SECRET, NO_SECRET);
         add(
                 rows,
                 "cluster.listener changed",
