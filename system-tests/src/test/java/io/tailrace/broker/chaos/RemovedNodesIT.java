@@ -64,8 +64,11 @@ class RemovedNodesIT {
             assertThat(replicas(admin)).containsOnly(1, 2);
 
             admin.unregisterBroker(3).all().get(60, TimeUnit.SECONDS);
+            int printed = cluster.printed(3).size();
             cluster.start(3, SETTINGS);
             cluster.eventually(() -> assertThat(replicas(admin)).contains(3));
+            cluster.eventually(() ->
+                    assertThat(cluster.printed(3).stream().skip(printed)).anyMatch(it -> it.contains("node 3 serves")));
 
             cluster.kill(1);
             cluster.kill(2);
