@@ -418,7 +418,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Adds all other integration tests, more seeds, several nodes, chaos and browsers: docs/testing.md -->
+      <!-- Adds all other integration tests, more seeds, several nodes, chaos and browsers: docs/internals/testing.md -->
       <id>cluster</id>
       <properties>
         <test.all>true</test.all>
@@ -427,7 +427,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Needs Chromium and chromedriver: docs/testing.md -->
+      <!-- Needs Chromium and chromedriver: docs/internals/testing.md -->
       <id>browser</id>
       <properties>
         <test.groups>browser</test.groups>
@@ -445,7 +445,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Kafka Connect and Kafka Streams on a broker of ours; see docs/testing.md -->
+      <!-- Kafka Connect and Kafka Streams on a broker of ours; see docs/internals/testing.md -->
       <id>ecosystem</id>
       <properties>
         <test.groups>ecosystem</test.groups>
@@ -454,7 +454,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Share groups for minutes, with what they do in a second; see docs/testing.md -->
+      <!-- Share groups for minutes, with what they do in a second; see docs/internals/testing.md -->
       <id>share-groups</id>
       <properties>
         <test.groups>share-groups</test.groups>
@@ -463,7 +463,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- The same conversations with Apache Kafka and with a node of ours; see docs/testing.md -->
+      <!-- The same conversations with Apache Kafka and with a node of ours; see docs/internals/testing.md -->
       <id>kafka-peer</id>
       <properties>
         <test.groups>kafka-peer</test.groups>

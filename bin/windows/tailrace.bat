@@ -28,7 +28,7 @@ if "%~1"=="kafka-server-start" set "kind=broker"
 if "%~1"=="bench" set "kind=bench"
 if "%~1"=="restore" set "kind=restore"
 if "%~1"=="recover" set "kind=restore"
-rem Further variables of Kafka's scripts, for commands with Kafka's names: docs/commands.md.
+rem Further variables of Kafka's scripts, for commands with Kafka's names: docs/reference/commands.md.
 set "kafka="
 set "logs="
 set "called=%~1 "
@@ -60,7 +60,7 @@ set "others=%given:-Xmx=%"
 set "others=%others:MaxHeapSize=%"
 set "begin="
 if "%kind%"=="broker" if not "%others%"=="%given%" set "begin=-Xms0"
-rem JMX of a broker, as by Kafka's scripts: docs/jmx.md.
+rem JMX of a broker, as by Kafka's scripts: docs/reference/jmx.md.
 set "jmx="
 if not "%kind%"=="broker" goto java
 if not "%given:-javaagent=%"=="%given%" set "jmx=-Dtailrace.jmx=true"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# helm install tailrace conf/kubernetes/helm; docs/kubernetes.md has examples.
+# helm install tailrace conf/kubernetes/helm; docs/operations/kubernetes.md has examples.
 # Every key can be changed later but storage.class. To remove nodes, lower "replicas": the upgrade first moves their data to the others.
 image: { repository: tailrace, tag: "", pullPolicy: IfNotPresent }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tailrace in a browser, or wherever there is a WebSocket. Protocol: docs/gateway-protocol.md.
+// Tailrace in a browser, or wherever there is a WebSocket. Protocol: docs/reference/gateway-protocol.md.
 
 const MIN_BACKOFF_MS = 500;
 const MAX_BACKOFF_MS = 20_000;

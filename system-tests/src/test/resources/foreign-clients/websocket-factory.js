@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sockets for kafkajs that are WebSockets; the same as in docs/gateway-protocol.md.
+// Sockets for kafkajs that are WebSockets; the same as in docs/reference/gateway-protocol.md.
 'use strict';
 const { WebSocket, createWebSocketStream } = require('ws');
 

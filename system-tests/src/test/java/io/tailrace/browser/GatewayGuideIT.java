@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Follows the first example of docs/gateway.md with a real nginx, and then chats in its page. */
+/** Follows the first example of docs/guides/gateway.md with a real nginx, and then chats in its page. */
 @Timeout(400)
 @Tag("browser")
 final class GatewayGuideIT {
@@ -33,7 +33,7 @@ final class GatewayGuideIT {
 
     @Test
     void leadsFromNothingToAPrivateChatBehindAProxy() throws Exception {
-        try (Guide guide = Guide.open("gateway.md")) {
+        try (Guide guide = Guide.open("guides/gateway.md")) {
             guide.run("PATH=$PATH:/usr/sbin");
             assumeFalse(guide.run("command -v nginx || true").isBlank(), "nginx is not installed");
             try {

@@ -26,7 +26,7 @@ public final class StreamPackages {
     /** Returns the first fenced block of the guide that contains the text. */
     public static String example(String text) throws IOException {
         return Pattern.compile("(?ms)^```\\w+\n(.*?)^```$")
-                .matcher(Files.readString(Golden.REPOSITORY.resolve("docs/durable-streams.md")))
+                .matcher(Files.readString(Golden.REPOSITORY.resolve("docs/guides/durable-streams.md")))
                 .results()
                 .map(block -> block.group(1))
                 .filter(block -> block.contains(text))

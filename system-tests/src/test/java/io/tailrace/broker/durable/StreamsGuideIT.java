@@ -12,7 +12,7 @@ final class StreamsGuideIT {
 
     @Test
     void allExamplesWork() throws Exception {
-        try (Guide guide = Guide.open("durable-streams.md")) {
+        try (Guide guide = Guide.open("guides/durable-streams.md")) {
             guide.follow("## A page that survives a reload");
             guide.follow("## Write and resume a stream");
             guide.follow("## Write only if a key is unchanged");

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Batches as they are stored, for a client that opens them with Kafka's own code and goes by docs/gateway-protocol.md otherwise. */
+/** Batches as they are stored, for a client that opens them with Kafka's own code and goes by docs/reference/gateway-protocol.md otherwise. */
 @Timeout(180)
 final class GatewayBatchesIT {
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The binary sub-protocol, with a client written after docs/gateway-protocol.md and nothing else. */
+/** The binary sub-protocol, with a client written after docs/reference/gateway-protocol.md and nothing else. */
 @Timeout(120)
 final class GatewayBinaryIT {
 

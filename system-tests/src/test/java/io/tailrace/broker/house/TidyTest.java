@@ -152,7 +152,7 @@ final class TidyTest {
                 .map(source -> String.join("\n", source.lines()).replaceAll("\"\\s*\\+\\s*\"", ""))
                 .toList();
         List<String> quotes = SOURCES.stream()
-                .filter(source -> source.path().equals("docs/troubleshooting.md"))
+                .filter(source -> source.path().equals("docs/operations/troubleshooting.md"))
                 .flatMap(page -> page.lines().stream())
                 .flatMap(line -> firstCell.matcher(line).results())
                 .flatMap(cell -> code.matcher(cell.group(1)).results())

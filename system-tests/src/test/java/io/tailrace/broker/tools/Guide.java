@@ -58,7 +58,7 @@ public final class Guide implements AutoCloseable {
         send("top=$PWD; PATH=$top/bin:$PATH; mkdir reader printed; cd reader; HOME=$PWD");
     }
 
-    /** Opens a page such as {@code security.md}. Its nodes run until {@link #close}. */
+    /** Opens a page such as {@code operations/security.md}. Its nodes run until {@link #close}. */
     public static Guide open(String name) throws IOException, InterruptedException {
         return new Guide(Files.readString(Golden.REPOSITORY.resolve("docs").resolve(name)));
     }

@@ -13,14 +13,14 @@ final class GuidesIT {
 
     @ParameterizedTest
     @CsvSource({
-        "backup.md,          Back up a node and restore it",
-        "commands.md,        Write and read a record",
-        "metrics.md,         Read the lag of a group",
-        "migration.md,       Move a topic and its group",
-        "schema-registry.md, Write and read records with a schema",
-        "security.md,        Expose a broker safely",
-        "share-groups.md,    Two consumers on one partition",
-        "tiered-storage.md,  Tier a topic"
+        "operations/backup.md,         Back up a node and restore it",
+        "reference/commands.md,        Write and read a record",
+        "reference/metrics.md,         Read the lag of a group",
+        "guides/migration.md,          Move a topic and its group",
+        "guides/schema-registry.md,    Write and read records with a schema",
+        "operations/security.md,       Expose a broker safely",
+        "guides/share-groups.md,       Two consumers on one partition",
+        "operations/tiered-storage.md, Tier a topic"
     })
     void theFirstExampleWorks(String page, String heading) throws Exception {
         try (Guide guide = Guide.open(page)) {

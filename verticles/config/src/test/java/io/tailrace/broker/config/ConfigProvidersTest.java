@@ -70,7 +70,7 @@ final class ConfigProvidersTest {
         Files.writeString(
                 Files.createDirectory(dir.resolve("conf")).resolve("tailrace.properties"),
                 "backup.to=/mnt/backup\nbackup.secret=${directory:" + dir + ":secret}\nconfig.providers=directory\n");
-        String copy = Files.readAllLines(Golden.REPOSITORY.resolve("docs/backup.md")).stream()
+        String copy = Files.readAllLines(Golden.REPOSITORY.resolve("docs/operations/backup.md")).stream()
                 .filter(line -> line.contains(">> trial.properties"))
                 .findFirst()
                 .orElseThrow();

@@ -74,7 +74,7 @@ public final class KafkaMBeans extends VerticleBase {
         String port = System.getProperty(REMOTE + ".port");
         if (port != null && "false".equalsIgnoreCase(System.getProperty(REMOTE + ".authenticate"))) {
             LOG.warn(
-                    "JMX port {} has no authentication: any client that reaches it can control this process; see docs/jmx.md",
+                    "JMX port {} has no authentication: any client that reaches it can control this process; see docs/reference/jmx.md",
                     port);
         }
         return vertx.executeBlocking(() -> new KafkaMBeans(nodeId, bus, metadata, settings, metrics))

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The frames that a client can send; see docs/gateway-protocol.md. */
+/** The frames that a client can send; see docs/reference/gateway-protocol.md. */
 public sealed interface ClientFrame {
 
     /**

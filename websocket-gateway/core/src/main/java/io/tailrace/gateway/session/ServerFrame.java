@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/** The frames that the gateway sends, except records, which are encoded where they are read; see docs/gateway-protocol.md. */
+/** The frames that the gateway sends, except records, which are encoded where they are read; see docs/reference/gateway-protocol.md. */
 public sealed interface ServerFrame {
 
     /**
@@ -156,7 +156,7 @@ public sealed interface ServerFrame {
     /**
      * Reports an error.
      *
-     * @param id the subscription that failed. The error ends it, except in the cases that docs/gateway-protocol.md
+     * @param id the subscription that failed. The error ends it, except in the cases that docs/reference/gateway-protocol.md
      *     lists
      * @param seq the client's number of the record that was not written
      */

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The binary messages of {@code tailrace.v1.bin}: the frames that carry records, and the equally frequent credits and
- * acknowledgements. All other frames are text, as in {@code tailrace.v1.json}. See docs/gateway-protocol.md.
+ * acknowledgements. All other frames are text, as in {@code tailrace.v1.json}. See docs/reference/gateway-protocol.md.
  *
  * <pre>
  * 1 data    (server)  id, partition, (length, record)*, 0, next, bytes, token

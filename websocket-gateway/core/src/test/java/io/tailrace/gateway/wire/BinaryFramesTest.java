@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The bytes of tailrace.v1.bin are those of docs/gateway-protocol.md. */
+/** The bytes of tailrace.v1.bin are those of docs/reference/gateway-protocol.md. */
 final class BinaryFramesTest {
 
     private static final HexFormat HEX = HexFormat.of();
