@@ -20,7 +20,7 @@
 
   <!-- In the order of the arrows: a module depends only on modules above it (docs/architecture.md). -->
   <modules>
-    <module>test-support</module>
+    <module>tests/support</module>
     <module>protocol</module>
     <module>log-store</module>
     <module>cluster</module>
@@ -37,17 +37,17 @@
     <module>verticles/tiering</module>
     <module>verticles/multi-node-tests</module>
     <module>websocket-gateway/core</module>
-    <module>websocket-gateway/pages</module>
+    <module>websocket-gateway/websocket</module>
     <module>websocket-gateway/admin</module>
-    <module>websocket-gateway/streams</module>
+    <module>websocket-gateway/durable-streams</module>
     <module>websocket-gateway/http-api</module>
     <module>websocket-gateway/console</module>
     <module>websocket-gateway</module>
     <module>client/bom</module>
     <module>client</module>
-    <module>client-smallrye</module>
-    <module>client-reactor</module>
-    <module>client-schemas</module>
+    <module>client/smallrye</module>
+    <module>client/reactor</module>
+    <module>client/schemas</module>
     <module>test-kit</module>
     <module>bench</module>
     <module>cli</module>
@@ -66,8 +66,8 @@
     <module>client/tests</module>
     <module>examples/java</module>
     <module>packaging</module>
-    <module>system-tests</module>
-    <module>microbenchmarks</module>
+    <module>tests/system</module>
+    <module>bench/micro</module>
   </modules>
 
   <properties>

@@ -13,8 +13,8 @@ updates:
     schedule: { interval: monthly }
   - package-ecosystem: gomod
     directories:
-      - system-tests/src/test/resources/foreign-clients/go
-      - system-tests/src/test/resources/foreign-clients/schemas
+      - tests/system/src/test/resources/foreign-clients/go
+      - tests/system/src/test/resources/foreign-clients/schemas
     schedule: { interval: monthly }
   - package-ecosystem: docker
     directory: conf/container

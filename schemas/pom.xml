@@ -46,7 +46,7 @@
 
   <profiles>
     <profile>
-      <!-- For other projects: mvn -P library -pl client-schemas -am install -->
+      <!-- For other projects: mvn -P library -pl client/schemas -am install -->
       <id>library</id>
       <properties>
         <maven.deploy.skip>false</maven.deploy.skip>

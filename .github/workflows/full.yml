@@ -28,5 +28,5 @@ jobs:
           name: reports
           path: |
             **/target/*-reports
-            system-tests/target/simulation
-            system-tests/target/chaos
+            tests/system/target/simulation
+            tests/system/target/chaos

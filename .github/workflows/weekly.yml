@@ -15,7 +15,7 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { name: seeds, script: .ci/weekly seeds, result: system-tests/target/simulation }
+          - { name: seeds, script: .ci/weekly seeds, result: tests/system/target/simulation }
           - { name: reproducible, script: .ci/weekly reproducible }
           - { name: sbom, script: .ci/weekly sbom, result: packaging/target/licences }
           - { name: coverage, script: .ci/coverage, result: target/coverage/html }

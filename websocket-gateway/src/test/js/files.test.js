@@ -34,7 +34,7 @@ test('columns that the console adds to a saved file are not written', async () =
 });
 
 /** The reader of `tailrace produce --import` passes the same cases. */
-const CASES = JSON.parse(readFileSync(new URL('../../../../cli/src/test/resources/io/tailrace/client/cli/file/cases.json', import.meta.url), 'utf8'));
+const CASES = JSON.parse(readFileSync(new URL('../../../../cli/src/test/resources/io/tailrace/cli/file/cases.json', import.meta.url), 'utf8'));
 
 /** Returns a file whose stream has parts of this size. */
 function fileOf({ file: name, text, encoding = 'utf-8' }, size) {

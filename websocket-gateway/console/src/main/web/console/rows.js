@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // @ts-check
-// Splits a file into rows: those of a table, JSON values, or plain lines. The package io.tailrace.client.cli.file does the same for `tailrace produce
+// Splits a file into rows: those of a table, JSON values, or plain lines. The package io.tailrace.cli.file does the same for `tailrace produce
 // --import`, and both must pass the cases in its cases.json.
 
 import { encodingOf, texts } from './encodings.js';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.testing;
 
-import io.tailrace.cluster.config.BrokerKeys;
+import io.tailrace.cluster.config.BrokerConfigKeys;
 import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.config.ConfigSchema;
 import io.tailrace.cluster.config.KafkaConfigPolicy;
@@ -17,7 +17,7 @@ import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 /** Validates and resolves topic settings with the code and the defaults of a node. */
 final class MemorySettings {
 
-    private static final ConfigSchema BROKER = ConfigSchema.of(BrokerKeys.defineTopicDefaults(new ConfigDef()));
+    private static final ConfigSchema BROKER = ConfigSchema.of(BrokerConfigKeys.defineTopicDefaults(new ConfigDef()));
     private static final ConfigLayers DEFAULTS = ConfigLayers.ofStatics(BROKER, Map.of());
     private static final KafkaConfigPolicy POLICY = new KafkaConfigPolicy(BROKER, Map.of());
 

@@ -8,12 +8,12 @@ import io.tailrace.broker.backup.BackupVerticle;
 import io.tailrace.broker.backup.LostRecords;
 import io.tailrace.broker.backup.format.MissingRange;
 import io.tailrace.broker.bus.Bus;
-import io.tailrace.broker.config.BackupKeys;
+import io.tailrace.broker.config.BackupConfigKeys;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.metrics.BackupMeters;
 import io.tailrace.broker.nodes.NodeApis;
-import io.tailrace.broker.tiered.BackupCopy;
-import io.tailrace.broker.tiered.TieringStatus;
+import io.tailrace.broker.tiering.BackupCopy;
+import io.tailrace.broker.tiering.TieringStatus;
 import io.tailrace.broker.transaction.MarkerGate;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.Outcome;
@@ -48,7 +48,7 @@ final class BackupDeployment implements CommandConfigsApi.Resource, BackupCopy {
         LostRecords lost = (partition, offset) -> tiering.loss(
                         partition, offset, metadata.view().image().remote())
                 .map(it -> new MissingRange(it.startOffset(), it.endOffset(), 0, it.cause()));
-        this.verticle = BackupKeys.of(config)
+        this.verticle = BackupConfigKeys.of(config)
                 .map(rules -> new BackupVerticle(
                         rules,
                         new BackupDependencies(
@@ -60,7 +60,7 @@ final class BackupDeployment implements CommandConfigsApi.Resource, BackupCopy {
                                 metadata.properties()::layers,
                                 nodes,
                                 markers,
-                                BackupKeys.spool(config),
+                                BackupConfigKeys.spool(config),
                                 lost)));
     }
 

@@ -306,7 +306,7 @@ public final class Broker {
                 ListenerSettings.of(address, config),
                 core.apis(),
                 listenerDeps
-                        .with(new LiveAdmission(core.live, core.gatekeeper.admission(address)))
+                        .with(new ConfiguredAdmission(core.live, core.gatekeeper.admission(address)))
                         .with(core.gatekeeper.authenticators(address)));
     }
 

@@ -4,7 +4,7 @@ package io.tailrace.broker;
 import io.tailrace.broker.controller.MetaProperties;
 import io.tailrace.broker.replication.ReplicaTransport;
 import io.tailrace.broker.store.ObjectStore;
-import io.tailrace.broker.tiered.TieringSettings;
+import io.tailrace.broker.tiering.TieringSettings;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;

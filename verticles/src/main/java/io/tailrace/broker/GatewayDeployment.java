@@ -35,7 +35,7 @@ import io.tailrace.gateway.presence.Audience;
 import io.tailrace.gateway.presence.Signals;
 import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.session.Admission;
-import io.tailrace.gateway.stream.EndUsers;
+import io.tailrace.gateway.subscription.EndUsers;
 import io.tailrace.log.disk.RealDisk;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;

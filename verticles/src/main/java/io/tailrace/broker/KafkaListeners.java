@@ -98,7 +98,7 @@ final class KafkaListeners {
         }
         LOG.info("listeners change: opens={} closes={}", added, removed);
         List<ListenerAddress> waiting = added.stream()
-                .filter(it -> ListenerChanges.sharesPort(it, removed))
+                .filter(it -> ListenerChangeValidator.sharesPort(it, removed))
                 .toList();
         return open(added.stream().filter(it -> !waiting.contains(it)).toList())
                 .compose(any -> announce.apply(wanted))
@@ -115,7 +115,7 @@ final class KafkaListeners {
                 vertx,
                 ListenerSettings.of(address, live.get()).with(gatekeeper.tls(address)),
                 apis,
-                deps.with(new LiveAdmission(live, gatekeeper.admission(address)))
+                deps.with(new ConfiguredAdmission(live, gatekeeper.admission(address)))
                         .with(gatekeeper.authenticators(address)),
                 relays.routing(address.name()));
         return listener.listen()

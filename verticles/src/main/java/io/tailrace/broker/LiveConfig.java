@@ -4,9 +4,9 @@ package io.tailrace.broker;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ConfigException;
 import io.tailrace.broker.config.TlsConfig;
-import io.tailrace.client.cli.text.ConfigReferences;
+import io.tailrace.cli.text.ConfigReferences;
+import io.tailrace.cluster.config.KafkaConfigKeys;
 import io.tailrace.cluster.config.KafkaConfigPolicy;
-import io.tailrace.cluster.config.KafkaKeys;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.MetadataView;
@@ -95,7 +95,7 @@ final class LiveConfig implements Supplier<BrokerConfig> {
     static Map<String, String> over(ClusterImage image, Map<String, String> own) {
         Map<String, String> set = new HashMap<>(image.configs(ConfigTarget.brokerDefaults()));
         set.putAll(own);
-        set.keySet().removeIf(name -> !KafkaKeys.isDynamic(name) || RATES.contains(name));
+        set.keySet().removeIf(name -> !KafkaConfigKeys.isDynamic(name) || RATES.contains(name));
         return set;
     }
 
@@ -104,7 +104,8 @@ final class LiveConfig implements Supplier<BrokerConfig> {
         Map<String, String> set = over(metadata.image(), own);
         return vertx.executeBlocking(() -> {
             try {
-                return ListenerChanges.defect(now.listeners(), atStart.with(set).listeners())
+                return ListenerChangeValidator.defect(
+                                now.listeners(), atStart.with(set).listeners())
                         .map(defect -> Outcome.refused(Errors.INVALID_REQUEST, defect))
                         .orElseGet(Outcome::ok);
             } catch (ConfigException impossible) {

@@ -16,27 +16,27 @@ import io.tailrace.broker.gateway.ClusterLogs;
 import io.tailrace.broker.group.CoordinatorTopics;
 import io.tailrace.broker.group.GroupCoordinatorVerticle;
 import io.tailrace.broker.group.GroupCoordinators;
-import io.tailrace.broker.log.CleanerVerticle;
-import io.tailrace.broker.log.LogMemoryShare;
-import io.tailrace.broker.log.MovePace;
-import io.tailrace.broker.log.OpenFileShare;
-import io.tailrace.broker.log.PartitionLogVerticle;
-import io.tailrace.broker.log.ScrubVerticle;
-import io.tailrace.broker.log.ShardDependencies;
-import io.tailrace.broker.log.ShardSettings;
-import io.tailrace.broker.log.SyncPriority;
 import io.tailrace.broker.metrics.NodeMetrics;
 import io.tailrace.broker.mirror.NodeMirror;
 import io.tailrace.broker.mirror.OwnCluster;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.broker.nodes.NodeCallVerticle;
 import io.tailrace.broker.nodes.NodeCalls;
+import io.tailrace.broker.partitions.LogDirMoveThrottle;
+import io.tailrace.broker.partitions.LogMemoryShare;
+import io.tailrace.broker.partitions.OpenFileShare;
+import io.tailrace.broker.partitions.PartitionLogVerticle;
+import io.tailrace.broker.partitions.ShardDependencies;
+import io.tailrace.broker.partitions.ShardSettings;
+import io.tailrace.broker.partitions.SyncPriority;
+import io.tailrace.broker.partitions.maintenance.CleanerVerticle;
+import io.tailrace.broker.partitions.maintenance.ScrubVerticle;
+import io.tailrace.broker.registry.NodeRegistry;
 import io.tailrace.broker.replication.ReplicaDependencies;
 import io.tailrace.broker.replication.ReplicaFetcherVerticle;
 import io.tailrace.broker.replication.ReplicaServerVerticle;
 import io.tailrace.broker.request.ApiRegistry;
-import io.tailrace.broker.schemas.NodeRegistry;
-import io.tailrace.broker.tiered.TieringStatus;
+import io.tailrace.broker.tiering.TieringStatus;
 import io.tailrace.broker.transaction.TransactionCoordinatorVerticle;
 import io.tailrace.cluster.group.GroupMachine;
 import io.tailrace.cluster.group.consumer.ConsumerKind;
@@ -271,7 +271,7 @@ public final class NodeCore {
                 metadata.controller(),
                 metadata.incarnationId(),
                 metadata.lease(),
-                new MovePace(config.node().id()),
+                new LogDirMoveThrottle(config.node().id()),
                 tiering.store());
         List<Future<?>> started = new ArrayList<>();
         for (int shard = 0; shard < config.node().shards(); shard++) {

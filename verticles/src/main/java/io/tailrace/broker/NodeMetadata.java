@@ -6,9 +6,9 @@ import io.tailrace.broker.api.cluster.QuorumState;
 import io.tailrace.broker.backup.restore.RestoreNote;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.config.BrokerConfig;
-import io.tailrace.broker.config.KnownKeys;
+import io.tailrace.broker.config.KnownConfigKeys;
 import io.tailrace.broker.config.ListenerAddress;
-import io.tailrace.broker.config.RemoteStorageKeys;
+import io.tailrace.broker.config.RemoteStorageConfigKeys;
 import io.tailrace.broker.config.TlsConfig;
 import io.tailrace.broker.controller.CleanShutdown;
 import io.tailrace.broker.controller.ControlPlane;
@@ -20,7 +20,7 @@ import io.tailrace.broker.controller.NodeFeatures;
 import io.tailrace.broker.controller.PreviousRun;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.request.NodeState;
-import io.tailrace.cluster.config.BrokerKeys;
+import io.tailrace.cluster.config.BrokerConfigKeys;
 import io.tailrace.cluster.config.ConfigSchema;
 import io.tailrace.cluster.config.KafkaConfigPolicy;
 import io.tailrace.cluster.controller.ControllerConfig;
@@ -79,7 +79,7 @@ final class NodeMetadata {
             Consumer<Throwable> broken) {
         this.config = config;
         this.links = links;
-        ConfigSchema keys = ConfigSchema.of(BrokerKeys.defineGroupDefaults(KnownKeys.definition()));
+        ConfigSchema keys = ConfigSchema.of(BrokerConfigKeys.defineGroupDefaults(KnownConfigKeys.definition()));
         this.properties = new NodeProperties(
                 config.node().id(), ConfigSchema.of(config.resolved().hideIn(keys.definition())), config.explicit());
         this.directory = claimed.get(0);
@@ -260,7 +260,8 @@ final class NodeMetadata {
                         config.topics().deletable(),
                         ignoreCase),
                 NodeFeatures.levels(
-                        config.node().stores(), RemoteStorageKeys.of(config).isPresent()),
+                        config.node().stores(),
+                        RemoteStorageConfigKeys.of(config).isPresent()),
                 Optional.of(Incarnation.of(
                         locked.directoryId(), ThreadLocalRandom.current().nextLong())),
                 new ControllerConfig.Liveness(

@@ -5,7 +5,7 @@ import io.netty.channel.Channel;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.LoadBalancerConfig;
 import io.tailrace.broker.net.LogLimiter;
-import io.tailrace.broker.net.ProxyHeader;
+import io.tailrace.broker.relay.ProxyHeader;
 import io.tailrace.broker.trust.AcceptingTransport;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.net.SocketAddress;

@@ -7,8 +7,8 @@ import io.tailrace.broker.config.RegistryConfig;
 import io.tailrace.broker.gateway.ClusterLogs;
 import io.tailrace.broker.group.CoordinatorTopics;
 import io.tailrace.broker.nodes.NodeCalls;
-import io.tailrace.broker.schemas.NodeRegistry;
-import io.tailrace.broker.schemas.RegistryDependencies;
+import io.tailrace.broker.registry.NodeRegistry;
+import io.tailrace.broker.registry.RegistryDependencies;
 import io.vertx.core.Vertx;
 
 /** Connects the schema registry to the parts of its node. */

@@ -4,19 +4,19 @@ package io.tailrace.broker;
 import io.tailrace.broker.api.config.CommandConfigsApi;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.config.BrokerConfig;
-import io.tailrace.broker.config.RemoteStorageKeys;
-import io.tailrace.broker.log.RemoteStore;
-import io.tailrace.broker.log.SyncPriority;
+import io.tailrace.broker.config.RemoteStorageConfigKeys;
 import io.tailrace.broker.metrics.NodeMetrics;
 import io.tailrace.broker.metrics.RemoteStorageMeters;
+import io.tailrace.broker.partitions.RemoteStore;
+import io.tailrace.broker.partitions.SyncPriority;
 import io.tailrace.broker.store.Deadlines;
-import io.tailrace.broker.tiered.BackupCopy;
-import io.tailrace.broker.tiered.Progress;
-import io.tailrace.broker.tiered.RemoteReader;
-import io.tailrace.broker.tiered.TieringDependencies;
-import io.tailrace.broker.tiered.TieringSettings;
-import io.tailrace.broker.tiered.TieringStatus;
-import io.tailrace.broker.tiered.TieringVerticle;
+import io.tailrace.broker.tiering.BackupCopy;
+import io.tailrace.broker.tiering.Progress;
+import io.tailrace.broker.tiering.RemoteReader;
+import io.tailrace.broker.tiering.TieringDependencies;
+import io.tailrace.broker.tiering.TieringSettings;
+import io.tailrace.broker.tiering.TieringStatus;
+import io.tailrace.broker.tiering.TieringVerticle;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.RemoteImage;
@@ -63,7 +63,7 @@ final class TieringDeployment implements CommandConfigsApi.Resource {
         this.vertx = vertx;
         this.metadata = metadata.view();
         RemoteStorageMeters.register(metrics.registry(), status);
-        this.rules = RemoteStorageKeys.of(config);
+        this.rules = RemoteStorageConfigKeys.of(config);
         Function<TieringSettings, TieringDependencies> dependencies = it -> new TieringDependencies(
                 config.node().id(),
                 bus,

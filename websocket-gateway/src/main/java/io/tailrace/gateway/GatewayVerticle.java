@@ -2,19 +2,19 @@
 package io.tailrace.gateway;
 
 import io.tailrace.gateway.admin.AdminRoutes;
+import io.tailrace.gateway.httpapi.Assets;
+import io.tailrace.gateway.httpapi.Served;
 import io.tailrace.gateway.log.Later;
 import io.tailrace.gateway.log.LogReads;
 import io.tailrace.gateway.log.LogSearch;
 import io.tailrace.gateway.log.Publisher;
 import io.tailrace.gateway.log.Tails;
 import io.tailrace.gateway.log.Workers;
-import io.tailrace.gateway.routes.Assets;
-import io.tailrace.gateway.routes.Served;
 import io.tailrace.gateway.server.Listener;
 import io.tailrace.gateway.session.Limits;
 import io.tailrace.gateway.session.PublishSessions;
-import io.tailrace.gateway.stream.EventLoopServices;
-import io.tailrace.gateway.stream.Growth;
+import io.tailrace.gateway.subscription.EventLoopServices;
+import io.tailrace.gateway.subscription.Growth;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.WorkerExecutor;

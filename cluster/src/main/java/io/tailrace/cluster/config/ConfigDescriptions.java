@@ -67,15 +67,15 @@ public final class ConfigDescriptions {
     }
 
     private static DescribedConfig broker(ConfigLayers layers, String name) {
-        List<SetValue> all = layers.everywhere(BrokerKeys.alike(name));
+        List<SetValue> all = layers.everywhere(BrokerConfigKeys.alike(name));
         return brokerKey(layers, name, fromMainName(name, all));
     }
 
     private static DescribedConfig brokerKey(ConfigLayers layers, String name, List<SetValue> synonyms) {
         Optional<ConfigKey> own = layers.broker().key(name);
-        boolean readOnly = !BrokerKeys.isDynamic(name);
-        ConfigKey key = own.or(() -> KafkaKeys.key(name))
-                .or(() -> BrokerKeys.CONTROLLER_KEYS.key(name))
+        boolean readOnly = !BrokerConfigKeys.isDynamic(name);
+        ConfigKey key = own.or(() -> KafkaConfigKeys.key(name))
+                .or(() -> BrokerConfigKeys.CONTROLLER_KEYS.key(name))
                 .orElse(null);
         if (key == null) {
             ConfigSource source = synonyms.isEmpty()
@@ -102,7 +102,7 @@ public final class ConfigDescriptions {
         }
         if (!from.isEmpty()) {
             String mainName = from.getFirst().name();
-            synonyms.addAll(fromMainName(mainName, layers.everywhere(BrokerKeys.alike(mainName))));
+            synonyms.addAll(fromMainName(mainName, layers.everywhere(BrokerConfigKeys.alike(mainName))));
         } else if (own == ConfigSource.GROUP) {
             synonyms.add(new SetValue(key.name, ConfigSchema.printDefault(key), ConfigSource.DEFAULT));
         }

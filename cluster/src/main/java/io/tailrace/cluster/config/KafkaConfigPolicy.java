@@ -26,7 +26,7 @@ import org.apache.kafka.common.protocol.Errors;
  *
  * <p>An unknown broker key is stored and described without its value, as in Kafka, where a plug-in may use it. Unlike Kafka, it
  * rejects an unknown key that looks like a security setting, so that an operator does not rely on it. Keys without effect here
- * ({@link KafkaKeys}) are checked as in Kafka.
+ * ({@link KafkaConfigKeys}) are checked as in Kafka.
  */
 public final class KafkaConfigPolicy implements ConfigPolicy {
 
@@ -120,13 +120,13 @@ public final class KafkaConfigPolicy implements ConfigPolicy {
         for (String name : overrides.keySet()) {
             if (ConfigTransformer.DEFAULT_PATTERN.matcher(overrides.get(name)).find()) {
                 return Outcome.refused(Errors.INVALID_REQUEST, name + ": " + NO_REFERENCES);
-            } else if (KafkaKeys.isForOneListener(name)) {
+            } else if (KafkaConfigKeys.isForOneListener(name)) {
                 ofListeners.add(name);
-            } else if (BrokerKeys.isDynamic(name)) {
-                if (everyNode && KafkaKeys.isForOneNode(name)) {
+            } else if (BrokerConfigKeys.isDynamic(name)) {
+                if (everyNode && KafkaConfigKeys.isForOneNode(name)) {
                     ofNodes.add(name);
                 }
-            } else if (node.broker().key(name).isPresent() || KafkaKeys.isKnown(name)) {
+            } else if (node.broker().key(name).isPresent() || KafkaConfigKeys.isKnown(name)) {
                 fixed.add(name);
             } else if (SECURITY_KEY.matcher(name).matches()) {
                 return Outcome.refused(Errors.INVALID_CONFIG, "Unknown broker config name: " + name);
@@ -160,10 +160,10 @@ public final class KafkaConfigPolicy implements ConfigPolicy {
 
     private static Outcome checkKafkaKeys(TreeMap<String, String> overrides) {
         for (Map.Entry<String, String> set : overrides.entrySet()) {
-            Optional<ConfigKey> key = KafkaKeys.key(set.getKey());
+            Optional<ConfigKey> key = KafkaConfigKeys.key(set.getKey());
             if (key.isPresent()) {
                 try {
-                    KafkaKeys.SCHEMA.parse(key.get().name, set.getValue());
+                    KafkaConfigKeys.SCHEMA.parse(key.get().name, set.getValue());
                 } catch (ConfigException e) {
                     return Outcome.refused(Errors.INVALID_REQUEST, String.valueOf(e.getMessage()));
                 }

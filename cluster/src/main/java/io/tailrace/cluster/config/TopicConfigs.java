@@ -36,7 +36,7 @@ import org.apache.kafka.common.config.ConfigException;
  * All settings of a topic, with Kafka's names and meanings.
  *
  * <p>{@link TopicSettings} defines the keys that the log uses. This class adds a few keys for other parts, and names the broker
- * key that supplies each default. {@link BrokerKeys} derives those broker keys from here, so the two always agree.
+ * key that supplies each default. {@link BrokerConfigKeys} derives those broker keys from here, so the two always agree.
  *
  * <p><b>Where Tailrace differs from Kafka.</b> {@code flush.messages} defaults to 1, not to "never": a batch counts
  * when it is on disk. A topic or a broker opts out by setting a larger number.

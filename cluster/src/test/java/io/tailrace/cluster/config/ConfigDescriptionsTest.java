@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class ConfigDescriptionsTest {
 
     private static final ConfigSchema BROKER =
-            ConfigSchema.of(BrokerKeys.defineGroupDefaults(BrokerKeys.defineTopicDefaults(new ConfigDef()
+            ConfigSchema.of(BrokerConfigKeys.defineGroupDefaults(BrokerConfigKeys.defineTopicDefaults(new ConfigDef()
                     .define("node.id", Type.INT, Importance.HIGH, "This node.")
                     .define("ssl.key.password", Type.PASSWORD, null, Importance.HIGH, "A secret."))));
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class KafkaConfigPolicyTest {
 
     private static final ConfigSchema BROKER =
-            ConfigSchema.of(BrokerKeys.defineGroupDefaults(BrokerKeys.defineTopicDefaults(new ConfigDef()
+            ConfigSchema.of(BrokerConfigKeys.defineGroupDefaults(BrokerConfigKeys.defineTopicDefaults(new ConfigDef()
                     .define("node.id", Type.INT, Importance.HIGH, "This node.")
                     .define("group.consumer.min.session.timeout.ms", Type.INT, 45000, Importance.MEDIUM, "Least.")
                     .define("group.consumer.max.session.timeout.ms", Type.INT, 60000, Importance.MEDIUM, "Most."))));
@@ -145,14 +145,14 @@ class KafkaConfigPolicyTest {
     /** But for where the node listens, which takes a restart here. */
     @Test
     void everyKeyThatKafkaLetsBeSetAtRunTimeIsTaken() {
-        List<String> dynamic = KafkaKeys.SCHEMA.publicKeys().stream()
+        List<String> dynamic = KafkaConfigKeys.SCHEMA.publicKeys().stream()
                 .map(key -> key.name)
-                .filter(KafkaKeys::isDynamic)
+                .filter(KafkaConfigKeys::isDynamic)
                 .filter(name -> !name.startsWith("listener"))
                 .toList();
         assertThat(dynamic).hasSizeGreaterThan(90).contains("sasl.kerberos.min.time.before.relogin", "num.io.threads");
         for (String name : dynamic) {
-            String key = KafkaKeys.isForOneListener(name) ? "listener.name.a." + name : name;
+            String key = KafkaConfigKeys.isForOneListener(name) ? "listener.name.a." + name : name;
             assertThat(policy.check(ConfigTarget.broker(1), Map.of(key, allowed(name))))
                     .as(key)
                     .isEqualTo(Outcome.ok());
@@ -169,7 +169,7 @@ class KafkaConfigPolicyTest {
             case "log.cleaner.min.cleanable.ratio" -> "0.5";
             case "principal.builder.class", "ssl.engine.factory.class" -> "java.lang.Object";
             default ->
-                switch (KafkaKeys.SCHEMA.key(name).orElseThrow().type) {
+                switch (KafkaConfigKeys.SCHEMA.key(name).orElseThrow().type) {
                     case BOOLEAN -> "true";
                     case INT, LONG, DOUBLE -> name.contains("cached.buffer") ? "524288" : "5";
                     default -> "5";

@@ -53,7 +53,7 @@ class TopicConfigsTest {
             unclean.leader.election.enable BOOLEAN false null
             """;
 
-    private static final ConfigSchema BROKER = ConfigSchema.of(BrokerKeys.defineTopicDefaults(new ConfigDef()));
+    private static final ConfigSchema BROKER = ConfigSchema.of(BrokerConfigKeys.defineTopicDefaults(new ConfigDef()));
 
     @Test
     void hasKafkasKeysTypesDefaultsAndLimits() {

@@ -12,7 +12,7 @@ import org.eclipse.microprofile.reactive.messaging.Channel;
 import org.eclipse.microprofile.reactive.messaging.Incoming;
 import org.eclipse.microprofile.reactive.messaging.Message;
 
-/** Batches, transactions and a failure handler, as in client-smallrye/README.md. */
+/** Batches, transactions and a failure handler, as in client/smallrye/README.md. */
 @ApplicationScoped
 public class QuarkusBilling {
 

@@ -5,7 +5,7 @@ import jakarta.enterprise.context.ApplicationScoped;
 import org.eclipse.microprofile.reactive.messaging.Incoming;
 import org.eclipse.microprofile.reactive.messaging.Outgoing;
 
-/** The channels of client-smallrye/README.md. */
+/** The channels of client/smallrye/README.md. */
 @ApplicationScoped
 public class QuarkusGreeter {
 

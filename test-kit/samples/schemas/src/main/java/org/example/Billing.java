@@ -11,7 +11,7 @@ import io.tailrace.schemas.client.SchemaRegistryClient;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
-/** The typed records of client-schemas/README.md: bills each Avro order exactly once. */
+/** The typed records of client/schemas/README.md: bills each Avro order exactly once. */
 public final class Billing {
 
     private Billing() {}

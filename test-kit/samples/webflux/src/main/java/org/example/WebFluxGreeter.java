@@ -20,7 +20,7 @@ import org.springframework.web.bind.annotation.RestController;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** The receiver and the sender of client-reactor/README.md behind a web page. */
+/** The receiver and the sender of client/reactor/README.md behind a web page. */
 @SpringBootApplication
 @RestController
 public class WebFluxGreeter {

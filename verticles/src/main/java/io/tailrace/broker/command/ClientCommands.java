@@ -3,7 +3,7 @@ package io.tailrace.broker.command;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tailrace.client.cli.CommandLine;
+import io.tailrace.cli.CommandLine;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.command;
 
-import static io.tailrace.client.cli.CommandLine.FAILED;
-import static io.tailrace.client.cli.CommandLine.MISUSED;
-import static io.tailrace.client.cli.CommandLine.messageOf;
+import static io.tailrace.cli.CommandLine.FAILED;
+import static io.tailrace.cli.CommandLine.MISUSED;
+import static io.tailrace.cli.CommandLine.messageOf;
 
 import io.tailrace.broker.config.ConfigException;
 import io.tailrace.broker.kafkatools.RunningBrokers;
-import io.tailrace.client.cli.BenchCommand;
-import io.tailrace.client.cli.CommandLine;
-import io.tailrace.client.cli.words.ArgumentFiles;
-import io.tailrace.client.cli.words.Help;
-import io.tailrace.client.cli.words.MisuseException;
-import io.tailrace.client.cli.words.Option;
-import io.tailrace.client.cli.words.Parser;
-import io.tailrace.client.cli.words.TypedCommand;
-import io.tailrace.client.cli.words.Verb;
+import io.tailrace.cli.BenchCommand;
+import io.tailrace.cli.CommandLine;
+import io.tailrace.cli.parser.ArgumentFiles;
+import io.tailrace.cli.parser.CommandSpec;
+import io.tailrace.cli.parser.Help;
+import io.tailrace.cli.parser.Invocation;
+import io.tailrace.cli.parser.MisuseException;
+import io.tailrace.cli.parser.Option;
+import io.tailrace.cli.parser.Parser;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;
@@ -32,21 +32,21 @@ public final class Commands {
     private Commands() {}
 
     /** Creates the verbs on demand, so that a start does not load the classes of the others. */
-    private static List<Verb> verbs(String subject) {
+    private static List<CommandSpec> specs(String subject) {
         return switch (subject) {
-            case "start" -> List.of(StartCommand.verb());
+            case "start" -> List.of(StartCommand.spec());
             case "stop" ->
-                List.of(new Verb(
+                List.of(new CommandSpec(
                         "stop",
                         "",
                         "Stops the brokers of this installation, and waits until they have ended.",
                         call -> RunningBrokers.stop(RunningBrokers.home())));
-            case "restore" -> List.of(RestoreCommand.verb());
-            case "recover" -> List.of(RecoverCommand.verb());
-            case "tiering" -> List.of(StoreListCommand.verb());
-            case "bench" -> BenchCommand.verbs();
+            case "restore" -> List.of(RestoreCommand.spec());
+            case "recover" -> List.of(RecoverCommand.spec());
+            case "tiering" -> List.of(StoreListCommand.spec());
+            case "bench" -> BenchCommand.specs();
             case "warm-up" ->
-                List.of(new Verb(
+                List.of(new CommandSpec(
                         "warm-up",
                         "",
                         "Serves for a moment, so that the JVM can record what a start needs.",
@@ -65,15 +65,15 @@ public final class Commands {
                 all.add("--help");
             }
             subject = Parser.words(all, COMMON).getFirst();
-            List<Verb> verbs = verbs(subject);
-            Parser.Parsed parsed = Parser.withoutAliases(verbs, COMMON).parse(all);
-            if (Help.printIfAsked(parsed, verbs, COMMON, ClientCommands::version, out)) {
+            List<CommandSpec> specs = specs(subject);
+            Parser.Parsed parsed = Parser.withoutAliases(specs, COMMON).parse(all);
+            if (Help.printIfAsked(parsed, specs, COMMON, ClientCommands::version, out)) {
                 return 0;
             }
-            return parsed.verb()
+            return parsed.spec()
                     .work()
-                    .run(new TypedCommand(
-                            parsed.verb(), parsed.words(), parsed.options(), System.getenv(), System.in, out, err));
+                    .run(new Invocation(
+                            parsed.spec(), parsed.words(), parsed.options(), System.getenv(), System.in, out, err));
         } catch (Exception failure) {
             out.flush();
             return report(failure, subject, err);

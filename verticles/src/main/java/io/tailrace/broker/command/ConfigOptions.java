@@ -4,9 +4,9 @@ package io.tailrace.broker.command;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ConfigLoader;
 import io.tailrace.broker.kafkatools.KafkaConfigFile;
-import io.tailrace.client.cli.words.MisuseException;
-import io.tailrace.client.cli.words.Option;
-import io.tailrace.client.cli.words.TypedCommand;
+import io.tailrace.cli.parser.Invocation;
+import io.tailrace.cli.parser.MisuseException;
+import io.tailrace.cli.parser.Option;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -31,7 +31,7 @@ record ConfigOptions(@Nullable Path file, Map<String, String> overrides) {
 
     private static final Logger LOG = LoggerFactory.getLogger(ConfigOptions.class);
 
-    static ConfigOptions of(TypedCommand call) {
+    static ConfigOptions of(Invocation call) {
         if (call.all("--config").size() > 1) {
             throw new MisuseException("--config takes one file");
         }

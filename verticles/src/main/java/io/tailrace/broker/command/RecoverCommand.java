@@ -5,9 +5,9 @@ import io.tailrace.broker.NodeRecovery;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.quorum.Lineage;
 import io.tailrace.broker.quorum.StoredLog;
-import io.tailrace.client.cli.words.Option;
-import io.tailrace.client.cli.words.TypedCommand;
-import io.tailrace.client.cli.words.Verb;
+import io.tailrace.cli.parser.CommandSpec;
+import io.tailrace.cli.parser.Invocation;
+import io.tailrace.cli.parser.Option;
 import io.tailrace.cluster.controller.Recovery;
 import io.tailrace.cluster.controller.Recovery.Holding;
 import io.tailrace.cluster.metadata.ClusterImage;
@@ -31,20 +31,20 @@ import java.util.stream.Collectors;
  */
 final class RecoverCommand {
 
-    private final TypedCommand call;
+    private final Invocation call;
     private final PrintStream out;
     private final int self;
     private final List<Integer> survivors;
     private final NodeRecovery node;
 
-    private RecoverCommand(TypedCommand call) throws IOException {
+    private RecoverCommand(Invocation call) throws IOException {
         BrokerConfig config = ConfigOptions.of(call).load(call.environment());
         this.call = call;
         this.out = call.out();
         this.self = config.node().id();
         this.survivors = call.has("--nodes")
                 ? call.items("--nodes").stream()
-                        .map(id -> Math.clamp(TypedCommand.number("--nodes", id), -1, Integer.MAX_VALUE))
+                        .map(id -> Math.clamp(Invocation.number("--nodes", id), -1, Integer.MAX_VALUE))
                         .distinct()
                         .toList()
                 : List.of(self);
@@ -57,8 +57,8 @@ final class RecoverCommand {
         this.node = new NodeRecovery(config);
     }
 
-    static Verb verb() {
-        return new Verb(
+    static CommandSpec spec() {
+        return new CommandSpec(
                 "recover",
                 "",
                 "Makes the surviving nodes the cluster, after most voters have lost their disks for good."
@@ -74,7 +74,7 @@ final class RecoverCommand {
                         "--confirm", "N", "recovers this node, which must be stopped; N is shown without this option"));
     }
 
-    private static int run(TypedCommand call) {
+    private static int run(Invocation call) {
         try {
             new RecoverCommand(call).run();
             return 0;

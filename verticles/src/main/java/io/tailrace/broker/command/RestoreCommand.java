@@ -8,18 +8,18 @@ import io.tailrace.broker.backup.restore.Findings;
 import io.tailrace.broker.backup.restore.NodeRestore;
 import io.tailrace.broker.backup.restore.RestoreOptions;
 import io.tailrace.broker.backup.restore.RestoredCluster;
-import io.tailrace.broker.config.BackupKeys;
+import io.tailrace.broker.config.BackupConfigKeys;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ConfigException;
-import io.tailrace.broker.config.KnownKeys;
-import io.tailrace.broker.config.RemoteStorageKeys;
+import io.tailrace.broker.config.KnownConfigKeys;
+import io.tailrace.broker.config.RemoteStorageConfigKeys;
 import io.tailrace.broker.store.DamagedObjectException;
 import io.tailrace.broker.store.Deadlines;
 import io.tailrace.broker.store.ObjectStore;
-import io.tailrace.client.cli.text.Moment;
-import io.tailrace.client.cli.words.Option;
-import io.tailrace.client.cli.words.TypedCommand;
-import io.tailrace.client.cli.words.Verb;
+import io.tailrace.cli.parser.CommandSpec;
+import io.tailrace.cli.parser.Invocation;
+import io.tailrace.cli.parser.Option;
+import io.tailrace.cli.text.Moment;
 import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.config.ConfigSchema;
 import io.tailrace.cluster.config.TopicConfigs;
@@ -49,18 +49,18 @@ final class RestoreCommand {
 
     private static final int MAX_SCHEMA_IDS_TO_SKIP = 500_000_000;
 
-    private final TypedCommand call;
+    private final Invocation call;
     private final boolean partial;
     private final boolean noRetention;
 
-    private RestoreCommand(TypedCommand call) {
+    private RestoreCommand(Invocation call) {
         this.call = call;
         this.partial = call.has("--partial");
         this.noRetention = call.has("--no-retention");
     }
 
-    static Verb verb() {
-        return new Verb(
+    static CommandSpec spec() {
+        return new CommandSpec(
                 "restore",
                 "",
                 "Restores a stopped node with empty directories from the backup. Run it on every node, then start them."
@@ -94,7 +94,7 @@ final class RestoreCommand {
         ConfigOptions options = ConfigOptions.of(call);
         call.value("--from").ifPresent(place -> options.overrides().put("backup.to", place));
         BrokerConfig config = options.load(call.environment());
-        BackupConfig rules = BackupKeys.of(config)
+        BackupConfig rules = BackupConfigKeys.of(config)
                 .orElseThrow(
                         () -> new ConfigException(List.of("name the backup's place with --from, or set backup.to")));
         long atMs = time();
@@ -150,7 +150,7 @@ final class RestoreCommand {
         ClusterImage restored = adaptTiering(RestoreOptions.without(whole, skipped), config, out);
         ClusterImage cluster = noRetention ? RestoreOptions.withoutRetention(restored) : restored;
         ConfigLayers layers =
-                ConfigLayers.of(cluster, self, ConfigSchema.of(KnownKeys.definition()), config.explicit());
+                ConfigLayers.of(cluster, self, ConfigSchema.of(KnownConfigKeys.definition()), config.explicit());
         RestoreOptions choices = new RestoreOptions(partial, schemaIdsToSkip(point, nowMs));
         out.println("Point " + point.time() + " of backup " + point.folder().name() + ": "
                 + BackupListing.contents(point.catalog()));
@@ -219,7 +219,7 @@ final class RestoreCommand {
         List<String> tiered = RestoreOptions.tieredTopics(cluster).stream()
                 .map(TopicImage::name)
                 .toList();
-        if (tiered.isEmpty() || RemoteStorageKeys.of(config).isPresent()) {
+        if (tiered.isEmpty() || RemoteStorageConfigKeys.of(config).isPresent()) {
             return cluster;
         }
         out.println("This node has no remote.storage.to, so tiering is turned off for: " + String.join(", ", tiered));
@@ -297,7 +297,7 @@ final class RestoreCommand {
 
     private SortedSet<Integer> nodes(RestorePoint point, BrokerConfig config) {
         List<Integer> nodes = call.items("--nodes").stream()
-                .map(id -> Math.toIntExact(TypedCommand.number("--nodes", id)))
+                .map(id -> Math.toIntExact(Invocation.number("--nodes", id)))
                 .toList();
         if (!config.cluster().isClustered() && nodes.size() > 1) {
             throw new RefusedException("--nodes names several nodes, but this one has no cluster.listener");

@@ -7,8 +7,8 @@ import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ConfigLoader;
 import io.tailrace.broker.kafkatools.RunningBrokers;
 import io.tailrace.broker.logging.NodeLog;
-import io.tailrace.client.cli.words.TypedCommand;
-import io.tailrace.client.cli.words.Verb;
+import io.tailrace.cli.parser.CommandSpec;
+import io.tailrace.cli.parser.Invocation;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.concurrent.ExecutionException;
@@ -28,8 +28,8 @@ final class StartCommand {
 
     private StartCommand() {}
 
-    static Verb verb() {
-        return new Verb(
+    static CommandSpec spec() {
+        return new CommandSpec(
                 "start",
                 "",
                 "Starts a node, and serves Kafka clients until it is stopped.",
@@ -38,7 +38,7 @@ final class StartCommand {
                 ConfigOptions.OVERRIDE);
     }
 
-    private static int run(TypedCommand call) throws InterruptedException, IOException {
+    private static int run(Invocation call) throws InterruptedException, IOException {
         BrokerConfig config = ConfigOptions.of(call).load(call.environment());
         NodeLog.open(config.node());
         NativeLibraries.load(config.storage().dirs()).ifPresent(LOG::warn);

@@ -3,15 +3,15 @@ package io.tailrace.broker.command;
 
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ConfigException;
-import io.tailrace.broker.config.RemoteStorageKeys;
+import io.tailrace.broker.config.RemoteStorageConfigKeys;
 import io.tailrace.broker.store.Deadlines;
 import io.tailrace.broker.store.ObjectStore;
-import io.tailrace.broker.tiered.StoreCatalog;
-import io.tailrace.broker.tiered.TieringSettings;
-import io.tailrace.client.cli.StoreVerbs;
-import io.tailrace.client.cli.words.Option;
-import io.tailrace.client.cli.words.TypedCommand;
-import io.tailrace.client.cli.words.Verb;
+import io.tailrace.broker.tiering.StoreCatalog;
+import io.tailrace.broker.tiering.TieringSettings;
+import io.tailrace.cli.RemoteStoreCommands;
+import io.tailrace.cli.parser.CommandSpec;
+import io.tailrace.cli.parser.Invocation;
+import io.tailrace.cli.parser.Option;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -23,21 +23,21 @@ final class StoreListCommand {
 
     private StoreListCommand() {}
 
-    static Verb verb() {
-        Verb online = StoreVerbs.list();
+    static CommandSpec spec() {
+        CommandSpec online = RemoteStoreCommands.list();
         List<Option> options = new ArrayList<>(online.options());
         options.add(Option.flag("-j --json", "print JSON"));
-        return new Verb(online.name(), online.takes(), online.about(), options, StoreListCommand::run);
+        return new CommandSpec(online.name(), online.takes(), online.about(), options, StoreListCommand::run);
     }
 
-    private static int run(TypedCommand call) {
+    private static int run(Invocation call) {
         BrokerConfig config = ConfigOptions.of(call).load(call.environment());
-        TieringSettings settings = RemoteStorageKeys.of(config)
+        TieringSettings settings = RemoteStorageConfigKeys.of(config)
                 .orElseThrow(() -> new ConfigException(List.of("set remote.storage.to to the store")));
         Vertx vertx = Vertx.vertx();
         try (ObjectStore store = settings.address().open(vertx, settings.timeoutMs(), settings.spool())) {
-            return StoreVerbs.print(
-                    call, new StoreCatalog(store, settings).list(StoreVerbs.query(call), Optional.empty()));
+            return RemoteStoreCommands.print(
+                    call, new StoreCatalog(store, settings).list(RemoteStoreCommands.query(call), Optional.empty()));
         } catch (IOException failed) {
             throw new RefusedException(Deadlines.reason(failed));
         } finally {

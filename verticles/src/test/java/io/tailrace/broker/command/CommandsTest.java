@@ -4,8 +4,8 @@ package io.tailrace.broker.command;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.client.cli.words.Parser;
-import io.tailrace.client.cli.words.TypedCommand;
+import io.tailrace.cli.parser.Invocation;
+import io.tailrace.cli.parser.Parser;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -30,10 +30,10 @@ final class CommandsTest {
             })
     void readsEachSpellingOfTheConfiguration(String line) {
         Parser.Parsed parsed =
-                Parser.withoutAliases(List.of(StartCommand.verb()), List.of()).parse(List.of(line.split(" ")));
+                Parser.withoutAliases(List.of(StartCommand.spec()), List.of()).parse(List.of(line.split(" ")));
 
         ConfigOptions options = ConfigOptions.of(
-                new TypedCommand(parsed.verb(), parsed.words(), parsed.options(), Map.of(), System.in, out, out));
+                new Invocation(parsed.spec(), parsed.words(), parsed.options(), Map.of(), System.in, out, out));
 
         assertThat(options).isEqualTo(new ConfigOptions(Path.of("node.properties"), Map.of("a", "x=y,z", "empty", "")));
     }

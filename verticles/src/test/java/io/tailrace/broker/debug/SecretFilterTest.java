@@ -3,7 +3,7 @@ package io.tailrace.broker.debug;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.config.KnownKeys;
+import io.tailrace.broker.config.KnownConfigKeys;
 import io.tailrace.broker.config.ResolvedValues;
 import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.config.ConfigSchema;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 final class SecretFilterTest {
 
-    private static final ConfigSchema KEYS = ConfigSchema.of(KnownKeys.definition());
+    private static final ConfigSchema KEYS = ConfigSchema.of(KnownConfigKeys.definition());
     private static final ResolvedValues NO_REFERENCES = new ResolvedValues(Set.of(), Map.of());
 
     private static SecretFilter filter(Map<String, String> statics) {

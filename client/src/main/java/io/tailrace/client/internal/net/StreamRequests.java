@@ -4,9 +4,9 @@ package io.tailrace.client.internal.net;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tailrace.client.internal.net.Connections.Use;
-import io.tailrace.protocol.streams.StreamReply;
-import io.tailrace.protocol.streams.StreamRequest;
-import io.tailrace.protocol.streams.StreamWire;
+import io.tailrace.protocol.durable.StreamReply;
+import io.tailrace.protocol.durable.StreamRequest;
+import io.tailrace.protocol.durable.StreamWire;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.List;

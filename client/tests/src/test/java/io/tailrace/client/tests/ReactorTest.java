@@ -25,7 +25,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** Programs for client-reactor, as its README and earlier releases have them. */
+/** Programs for client/reactor, as its README and earlier releases have them. */
 class ReactorTest extends InMemoryFixture {
 
     private static SenderRecord<String, String, Void> record(String topic, String value) {

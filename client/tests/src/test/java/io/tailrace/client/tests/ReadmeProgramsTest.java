@@ -21,7 +21,7 @@ class ReadmeProgramsTest {
     Path dir;
 
     @ParameterizedTest
-    @ValueSource(strings = {"client", "client-reactor", "client-schemas"})
+    @ValueSource(strings = {"client", "client/reactor", "client/schemas"})
     void theFirstProgramPrintsWhatThePageShows(String module) throws Exception {
         try (InMemoryBroker broker = InMemoryBroker.start()) {
             String program = firstBlock(module, "java")

@@ -14,7 +14,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 
-/** A program for client-reactor that ends right after {@code sender.close();}. */
+/** A program for client/reactor that ends right after {@code sender.close();}. */
 class ShortSenderTest {
 
     static final class Program {

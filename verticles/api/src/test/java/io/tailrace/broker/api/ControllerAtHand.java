@@ -4,7 +4,7 @@ package io.tailrace.broker.api;
 import io.tailrace.broker.api.config.NodeSettings;
 import io.tailrace.broker.controller.InstantController;
 import io.tailrace.broker.controller.NodeFeatures;
-import io.tailrace.cluster.config.BrokerKeys;
+import io.tailrace.cluster.config.BrokerConfigKeys;
 import io.tailrace.cluster.config.ConfigSchema;
 import io.tailrace.cluster.config.KafkaConfigPolicy;
 import io.tailrace.cluster.controller.ControllerConfig;
@@ -32,7 +32,7 @@ public final class ControllerAtHand extends InstantController {
 
     public static final NodeProperties PROPERTIES = new NodeProperties(
             NODE,
-            ConfigSchema.of(BrokerKeys.defineGroupDefaults(BrokerKeys.defineTopicDefaults(new ConfigDef()
+            ConfigSchema.of(BrokerConfigKeys.defineGroupDefaults(BrokerConfigKeys.defineTopicDefaults(new ConfigDef()
                     .define("node.id", Type.INT, 0, Importance.HIGH, "This node.")
                     .define("num.partitions", Type.INT, 1, Importance.HIGH, "Partitions of a new topic.")
                     .define("sasl.jaas.config", Type.PASSWORD, null, Importance.HIGH, "A secret.")))),

@@ -2,7 +2,7 @@
 package io.tailrace.broker.config;
 
 import io.netty.util.internal.PlatformDependent;
-import io.tailrace.broker.log.CleanerSettings;
+import io.tailrace.broker.partitions.maintenance.CleanerSettings;
 import java.util.List;
 import org.apache.kafka.common.config.ConfigDef.Type;
 

@@ -3,7 +3,7 @@ package io.tailrace.broker.config;
 
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.trust.NodeTls;
-import io.tailrace.client.cli.text.TextFile;
+import io.tailrace.cli.text.TextFile;
 import io.tailrace.cluster.controller.ControllerConfig.Scaling;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.protocol.tls.TlsStores;

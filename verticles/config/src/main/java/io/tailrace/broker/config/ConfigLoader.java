@@ -6,10 +6,10 @@ import io.smallrye.config.EnvConfigSource;
 import io.smallrye.config.PropertiesConfigSource;
 import io.smallrye.config.SmallRyeConfig;
 import io.smallrye.config.SmallRyeConfigBuilder;
-import io.tailrace.client.cli.text.ConfigReferences;
-import io.tailrace.client.cli.text.DidYouMean;
+import io.tailrace.cli.text.ConfigReferences;
+import io.tailrace.cli.text.DidYouMean;
+import io.tailrace.cluster.config.KafkaConfigKeys;
 import io.tailrace.cluster.config.KafkaConfigPolicy;
-import io.tailrace.cluster.config.KafkaKeys;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -112,7 +112,7 @@ public final class ConfigLoader {
             add(KafkaVariables.keys(variables), FROM_KAFKA_VARIABLES, KAFKA_ENVIRONMENT);
         }
         Map<String, String> ours = new HashMap<>();
-        Map<String, String> names = KnownKeys.variables();
+        Map<String, String> names = KnownConfigKeys.variables();
         variables.forEach((variable, value) -> {
             if (variable.startsWith(PREFIX)
                     && !LAUNCHER.contains(variable)
@@ -179,8 +179,8 @@ public final class ConfigLoader {
         fileWarnings.forEach(settings::warning);
         checkNames(settings);
         StorageConfig storage = StorageConfig.from(settings);
-        BackupKeys.from(settings, storage);
-        RemoteStorageKeys.check(settings, storage);
+        BackupConfigKeys.from(settings, storage);
+        RemoteStorageConfigKeys.check(settings, storage);
         ListenersConfig listeners = ListenersConfig.from(settings);
         HttpConfig http = HttpConfig.from(settings, listeners.bound());
         List<ListenerAddress> all = new ArrayList<>(listeners.bound());
@@ -256,7 +256,7 @@ public final class ConfigLoader {
             written.keySet().removeIf(name -> isReferencedVariable(name, values.values()));
             sources.add(new PropertiesConfigSource(replaced, "config providers", RESOLVED));
             Set<String> keys = new HashSet<>(replaced.keySet());
-            replaced.keySet().forEach(name -> keys.add(KnownKeys.ALIASES.getOrDefault(name, name)));
+            replaced.keySet().forEach(name -> keys.add(KnownConfigKeys.ALIASES.getOrDefault(name, name)));
             resolved = new ResolvedValues(Set.copyOf(keys), references.resolved());
         }
     }
@@ -265,8 +265,8 @@ public final class ConfigLoader {
     private boolean isReferencedVariable(String name, Collection<String> values) {
         String variable = variableOf.get(name);
         return variable != null
-                && KnownKeys.find(name).isEmpty()
-                && !KafkaKeys.isKnown(name)
+                && KnownConfigKeys.find(name).isEmpty()
+                && !KafkaConfigKeys.isKnown(name)
                 && values.stream().anyMatch(value -> value.contains(":" + variable + "}"));
     }
 
@@ -319,19 +319,19 @@ public final class ConfigLoader {
                 settings.warning(name + " from " + source
                         + " does nothing: it is read when the node starts, from the node's own configuration");
             }
-            if (KnownKeys.find(name).isPresent()
+            if (KnownConfigKeys.find(name).isPresent()
                     || source.equals(FROM_LOADED)
                     || (name.startsWith(ConfigReferences.PROVIDERS) && !source.equals(AT_RUN_TIME))
-                    || ListenerKeys.isSupported(name)) {
+                    || ListenerConfigKeys.isSupported(name)) {
                 return;
             }
-            Optional<String> protection = ForeignKeys.protection(name);
-            Optional<String> harmless = ForeignKeys.harmless(name, settings.text(name));
-            Optional<String> ofListener = ListenerKeys.withoutMechanism(name);
+            Optional<String> protection = ForeignConfigKeys.protection(name);
+            Optional<String> harmless = ForeignConfigKeys.harmless(name, settings.text(name));
+            Optional<String> ofListener = ListenerConfigKeys.withoutMechanism(name);
             if (harmless.isPresent()) {
                 idle.computeIfAbsent(" from " + source + " %s nothing: " + harmless.get(), alike -> new ArrayList<>())
                         .add(name);
-            } else if (ForeignKeys.hasIgnoredPrefix(name)) {
+            } else if (ForeignConfigKeys.hasIgnoredPrefix(name)) {
                 String text = name + " from " + source + " does nothing: as in Kafka, it works only without the prefix";
                 if (source.equals(AT_RUN_TIME)) {
                     settings.problem(text);
@@ -348,12 +348,12 @@ public final class ConfigLoader {
                 settings.problem(
                         name + " from " + source + ": " + protection.get() + "; remove the key to run without it");
             } else {
-                Optional<String> closest = DidYouMean.closest(name, KnownKeys.names());
+                Optional<String> closest = DidYouMean.closest(name, KnownConfigKeys.names());
                 String unknown = name + " from " + source + ": there is no such key"
                         + closest.map(meant -> "; did you mean " + meant + "?")
                                 .orElse("; conf/tailrace.properties lists them all");
                 if (source.equals(FROM_KAFKA_VARIABLES)
-                        || (files.contains(source) && ForeignKeys.mayBeOfKafka(name, closest))) {
+                        || (files.contains(source) && ForeignConfigKeys.mayBeOfKafka(name, closest))) {
                     settings.warning(unknown); // Kafka ignores unknown names, so files for it often have some
                 } else {
                     settings.problem(unknown);
@@ -368,9 +368,9 @@ public final class ConfigLoader {
     private void warnOfUnreadListenerKeys(Settings settings) {
         Map<String, List<String>> bySource = new TreeMap<>();
         written.forEach((name, source) -> {
-            if (ListenerKeys.isSupported(name)
+            if (ListenerConfigKeys.isSupported(name)
                     && !settings.wasRead(name)
-                    && !ListenerKeys.isScramModule(name)
+                    && !ListenerConfigKeys.isScramModule(name)
                     && !source.equals(FROM_LOADED)) {
                 bySource.computeIfAbsent(source, first -> new ArrayList<>()).add(name);
             }
@@ -386,7 +386,7 @@ public final class ConfigLoader {
             return Optional.of(
                     new Settings.Origin(value.getValue(), written.getOrDefault(name, value.getSourceName())));
         }
-        return KnownKeys.ALIASES.entrySet().stream()
+        return KnownConfigKeys.ALIASES.entrySet().stream()
                 .filter(alias -> alias.getValue().equals(name))
                 .findFirst()
                 .flatMap(alias -> find(layered, alias.getKey()));
@@ -394,9 +394,9 @@ public final class ConfigLoader {
 
     /** Returns all keys that were set, including those without effect here, so that DescribeConfigs reports them. */
     private Map<String, String> explicit(SmallRyeConfig layered, Settings settings) {
-        Stream<String> others =
-                written.keySet().stream().filter(name -> KnownKeys.find(name).isEmpty());
-        return Stream.concat(KnownKeys.names().stream(), others)
+        Stream<String> others = written.keySet().stream()
+                .filter(name -> KnownConfigKeys.find(name).isEmpty());
+        return Stream.concat(KnownConfigKeys.names().stream(), others)
                 .filter(name -> find(layered, name).isPresent())
                 .collect(Collectors.toUnmodifiableMap(name -> name, settings::text));
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
-import io.tailrace.client.cli.text.TextFile;
+import io.tailrace.cli.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -67,7 +67,7 @@ final class KafkaVariables {
                 String key = key(variable);
                 Matcher secret = SECRET_FILE.matcher(key);
                 if (!secret.matches()) {
-                    keys.put(KnownKeys.ALIASES.getOrDefault(key, key), value);
+                    keys.put(KnownConfigKeys.ALIASES.getOrDefault(key, key), value);
                 } else if (secret.group(2).equals("filename")) {
                     keys.put(
                             secret.group(1) + "location", SECRETS.resolve(value).toString());

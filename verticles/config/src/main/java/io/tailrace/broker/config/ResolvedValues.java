@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
-import io.tailrace.cluster.config.BrokerKeys;
+import io.tailrace.cluster.config.BrokerConfigKeys;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +55,8 @@ public record ResolvedValues(Set<String> keys, Map<String, String> texts) {
             return definition;
         }
         ConfigDef hidden = new ConfigDef(definition);
-        Set<String> ofTopics = BrokerKeys.defineTopicDefaults(new ConfigDef()).names();
+        Set<String> ofTopics =
+                BrokerConfigKeys.defineTopicDefaults(new ConfigDef()).names();
         for (String name : keys) {
             ConfigKey key = hidden.configKeys().get(name);
             if (key == null || (!ofTopics.contains(name) && (key.type == Type.STRING || key.type == Type.LIST))) {

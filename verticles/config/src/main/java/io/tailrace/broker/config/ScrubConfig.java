@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
-import io.tailrace.broker.log.ScrubSettings;
+import io.tailrace.broker.partitions.maintenance.ScrubSettings;
 import java.util.List;
 
 /** The settings of the background scan for corrupt segments. */

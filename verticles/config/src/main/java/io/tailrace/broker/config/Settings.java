@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
-import io.tailrace.cluster.config.KafkaKeys;
+import io.tailrace.cluster.config.KafkaConfigKeys;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -104,7 +104,7 @@ final class Settings {
             String text = key.name() + " = \"" + origin.get().value() + "\" from "
                     + origin.get().source() + ": must be " + key.allowed() + why + quotes;
             if (bad instanceof Key.OutOfRangeException range
-                    && KafkaKeys.accepts(key.name(), origin.get().value())) {
+                    && KafkaConfigKeys.accepts(key.name(), origin.get().value())) {
                 warning(text + "; using " + range.substitute);
                 substitutes.put(key.name(), range.substitute);
                 return Optional.of(key.parse().apply(range.substitute));

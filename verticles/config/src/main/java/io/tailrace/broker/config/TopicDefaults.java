@@ -3,7 +3,7 @@ package io.tailrace.broker.config;
 
 import static org.apache.kafka.common.config.TopicConfig.PREALLOCATE_CONFIG;
 
-import io.tailrace.cluster.config.BrokerKeys;
+import io.tailrace.cluster.config.BrokerConfigKeys;
 import io.tailrace.cluster.config.BrokerSynonym;
 import io.tailrace.cluster.config.ConfigSchema;
 import io.tailrace.cluster.config.TopicConfigs;
@@ -61,7 +61,7 @@ final class TopicDefaults {
     }
 
     private static List<Key<?>> keys() {
-        ConfigDef definition = BrokerKeys.defineTopicDefaults(new ConfigDef());
+        ConfigDef definition = BrokerConfigKeys.defineTopicDefaults(new ConfigDef());
         return definition.configKeys().values().stream()
                 .sorted((a, b) -> a.name.compareTo(b.name))
                 .<Key<?>>map(TopicDefaults::key)

@@ -28,7 +28,7 @@ class AlertRulesTest {
         assumeTrue(
                 Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
                         .anyMatch(folder -> Files.isExecutable(Path.of(folder, "promtool"))),
-                "promtool is not installed: PATH=$PATH:$(test-support/find-promtool)");
+                "promtool is not installed: PATH=$PATH:$(tests/support/find-promtool)");
         Files.copy(RULES, dir.resolve("prometheus-alerts.yml"));
         try (InputStream cases = AlertRulesTest.class.getResourceAsStream("/" + CASES)) {
             Files.copy(cases, dir.resolve(CASES));

@@ -32,7 +32,7 @@ class ConfFileTest {
 
     @Test
     void takesEveryDefaultAsAValue() {
-        for (KnownKeys.Section section : KnownKeys.SECTIONS) {
+        for (KnownConfigKeys.Section section : KnownConfigKeys.SECTIONS) {
             for (Key<?> key : section.keys()) {
                 if (!key.fallback().isEmpty()) {
                     assertThat(BrokerConfig.of(Map.of(key.name(), key.fallback()))
@@ -52,7 +52,7 @@ class ConfFileTest {
                 .append("# Environment variables override this file: TAILRACE_LOG_DIRS sets log.dirs.\n")
                 .append("# The command line overrides both: bin/tailrace start --override log.dirs=/var/lib/tailrace\n")
                 .append("# This file is checked against the code by ConfFileTest.\n");
-        for (KnownKeys.Section section : KnownKeys.SECTIONS) {
+        for (KnownConfigKeys.Section section : KnownConfigKeys.SECTIONS) {
             text.append("\n#### ").append(section.title()).append("\n");
             for (Key<?> key : section.keys()) {
                 text.append('\n');

@@ -132,7 +132,7 @@ class ContainerFilesTest {
                 .keySet()
                 .forEach(key -> named.put(Key.variable(key), ""));
         assertThat(named).hasSizeGreaterThan(8);
-        assertThat(KnownKeys.variables().keySet()).containsAll(named.keySet());
+        assertThat(KnownConfigKeys.variables().keySet()).containsAll(named.keySet());
 
         List<Map<String, Object>> sets = render("stateless.enabled=true");
         if (!sets.isEmpty()) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.kafkatools;
 
-import io.tailrace.client.cli.wire.Address;
-import io.tailrace.client.cli.wire.CommandException;
+import io.tailrace.cli.wire.Address;
+import io.tailrace.cli.wire.CommandException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

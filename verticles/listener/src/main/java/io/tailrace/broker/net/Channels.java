@@ -9,6 +9,7 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
+import io.tailrace.broker.relay.RelayHeader;
 
 /** Takes the channels of relayed connections from Vert.x, and moves them between event loops. */
 public final class Channels {

@@ -3,6 +3,8 @@ package io.tailrace.broker.net;
 
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
+import io.tailrace.broker.relay.RelayHeader;
+import io.tailrace.broker.relay.Routing;
 import io.tailrace.broker.request.ApiRegistry;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;

@@ -2,6 +2,7 @@
 package io.tailrace.broker.net;
 
 import io.netty.channel.ChannelHandlerContext;
+import io.tailrace.broker.relay.Routing;
 import io.tailrace.broker.request.ApiRegistry;
 import io.tailrace.cluster.metadata.SharedAddress;
 import io.vertx.core.Future;
@@ -57,7 +58,7 @@ final class ListenerVerticle extends VerticleBase {
         return opening.listen(port, config.host()).onSuccess(open -> bound.accept(open.actualPort()));
     }
 
-    /** Binds without Vert.x's TLS, because an {@link Arrival} decides where TLS ends. */
+    /** Binds without Vert.x's TLS, because an {@link UnroutedConnection} decides where TLS ends. */
     private Future<?> listen(RoutingLoop loop) {
         routing = loop;
         IntStream nodePorts =

@@ -8,6 +8,7 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.DuplexChannel;
+import io.tailrace.broker.relay.RelayNetwork;
 import io.tailrace.protocol.time.SteadyClock;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -7,6 +7,8 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.ChannelGroupFuture;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.ssl.SslHandler;
+import io.tailrace.broker.relay.RelayHeader;
+import io.tailrace.broker.relay.Routing;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.internal.ContextInternal;
 import java.net.InetSocketAddress;
@@ -105,7 +107,7 @@ final class RoutingLoop {
     /** Takes a connection that the listener has accepted. */
     void accept(Channel channel) {
         if (channel.remoteAddress() instanceof InetSocketAddress peer) {
-            new Arrival(this, channel, peer).accept();
+            new UnroutedConnection(this, channel, peer).accept();
         } else {
             Channels.close(channel);
         }
@@ -122,7 +124,7 @@ final class RoutingLoop {
             Channels.strip(stream, header);
             Channels.move(stream, eventLoop(), () -> {
                 if (stream.isActive()) {
-                    new Arrival(this, stream, header.client()).adopt();
+                    new UnroutedConnection(this, stream, header.client()).adopt();
                 }
             });
         });

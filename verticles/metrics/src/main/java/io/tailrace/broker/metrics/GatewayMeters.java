@@ -4,7 +4,7 @@ package io.tailrace.broker.metrics;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.gateway.stream.GatewayMetrics;
+import io.tailrace.gateway.subscription.GatewayMetrics;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;

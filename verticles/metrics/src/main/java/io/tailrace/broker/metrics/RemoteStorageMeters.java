@@ -4,7 +4,7 @@ package io.tailrace.broker.metrics;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.tiered.TieringStatus;
+import io.tailrace.broker.tiering.TieringStatus;
 import java.util.Locale;
 
 /** The meters of tiered storage. They are zero on a node without a remote store. */

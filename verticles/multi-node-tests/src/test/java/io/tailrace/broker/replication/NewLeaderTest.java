@@ -58,7 +58,8 @@ class NewLeaderTest {
         controller.createTopic("followed", List.of(2, 1), 1);
 
         node.vertx().runOnContext(any -> {
-            LeaderFetcher fetcher = new LeaderFetcher(node.vertx(), deps, 2, Lane.ALL, 0, new CopyPace(1, 1, 0, 0));
+            LeaderFetcher fetcher =
+                    new LeaderFetcher(node.vertx(), deps, 2, Lane.ALL, 0, new ReplicaCopyThrottle(1, 1, 0, 0));
             fetcher.wakeUp();
             fetcher.wakeUp();
         });

@@ -3,14 +3,14 @@ package io.tailrace.broker.replication;
 
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.controller.TestController;
-import io.tailrace.broker.log.LogMetrics;
-import io.tailrace.broker.log.MovePace;
-import io.tailrace.broker.log.PartitionLogVerticle;
-import io.tailrace.broker.log.ScrubSettings;
-import io.tailrace.broker.log.ScrubVerticle;
-import io.tailrace.broker.log.ShardDependencies;
-import io.tailrace.broker.log.ShardSettings;
-import io.tailrace.broker.log.SyncPriority;
+import io.tailrace.broker.partitions.LogDirMoveThrottle;
+import io.tailrace.broker.partitions.LogMetrics;
+import io.tailrace.broker.partitions.PartitionLogVerticle;
+import io.tailrace.broker.partitions.ShardDependencies;
+import io.tailrace.broker.partitions.ShardSettings;
+import io.tailrace.broker.partitions.SyncPriority;
+import io.tailrace.broker.partitions.maintenance.ScrubSettings;
+import io.tailrace.broker.partitions.maintenance.ScrubVerticle;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.peer.PeerSecret;
 import io.tailrace.broker.peer.PeerVerticle;
@@ -27,7 +27,7 @@ import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
-import io.tailrace.cluster.config.BrokerKeys;
+import io.tailrace.cluster.config.BrokerConfigKeys;
 import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.config.ConfigSchema;
 import io.tailrace.log.LogDirectories;
@@ -61,8 +61,8 @@ final class TestNode implements AutoCloseable {
     private static final int SHARDS = 2;
     static final NodeTls TLS = NodeTls.of("a secret of the test", NodeTls.Mode.AUTO);
 
-    private static final ConfigSchema KEYS =
-            ConfigSchema.of(BrokerKeys.defineGroupDefaults(BrokerKeys.defineTopicDefaults(new ConfigDef())));
+    private static final ConfigSchema KEYS = ConfigSchema.of(
+            BrokerConfigKeys.defineGroupDefaults(BrokerConfigKeys.defineTopicDefaults(new ConfigDef())));
 
     private final int id;
     private final long replicaLagMaxMs;
@@ -115,7 +115,7 @@ final class TestNode implements AutoCloseable {
                 controller,
                 incarnation,
                 () -> hasLease,
-                new MovePace(id),
+                new LogDirMoveThrottle(id),
                 Optional.empty());
         for (int shard = 0; shard < shards; shard++) {
             logs.add(new PartitionLogVerticle(shard, rules, deps));

@@ -74,7 +74,7 @@ final class LeaderFetcher {
     private final ReplicaDependencies deps;
     private final int leaderId;
     private final Lane lane;
-    private final CopyPace pace;
+    private final ReplicaCopyThrottle pace;
     private final MovePieces pieces;
     private final FetchOrder order = new FetchOrder();
     private final CopySession session;
@@ -93,7 +93,13 @@ final class LeaderFetcher {
     private Runnable held = NO_RESPONSE;
 
     /** @param pace shared by the fetchers of this node */
-    LeaderFetcher(Vertx vertx, ReplicaDependencies deps, int leaderId, Lane lane, long firstSession, CopyPace pace) {
+    LeaderFetcher(
+            Vertx vertx,
+            ReplicaDependencies deps,
+            int leaderId,
+            Lane lane,
+            long firstSession,
+            ReplicaCopyThrottle pace) {
         this.lane = lane;
         this.session = new CopySession(firstSession);
         this.pace = pace;

@@ -30,7 +30,7 @@ final class LeaderLanes {
     private final ContextInternal context;
     private final ReplicaDependencies deps;
     private final int leaderId;
-    private final CopyPace pace;
+    private final ReplicaCopyThrottle pace;
 
     /** The fetchers by the index of their lane; empty at first, and while the lanes change. */
     private final List<LeaderFetcher> fetchers = new ArrayList<>();
@@ -42,7 +42,7 @@ final class LeaderLanes {
     private boolean isStopped;
 
     /** @param contexts the context of each lane, by its index */
-    LeaderLanes(List<ContextInternal> contexts, ReplicaDependencies deps, int leaderId, CopyPace pace) {
+    LeaderLanes(List<ContextInternal> contexts, ReplicaDependencies deps, int leaderId, ReplicaCopyThrottle pace) {
         this.contexts = contexts;
         this.context = contexts.getFirst();
         this.deps = deps;

@@ -44,7 +44,7 @@ final class MovePieces {
      */
     private record Progress(long fetchOffset, long highWatermark) {}
 
-    private final CopyPace pace;
+    private final ReplicaCopyThrottle pace;
     private final FetchOrder order = new FetchOrder();
     private final Map<PartitionKey, FollowerTurn.Position> waiting = new LinkedHashMap<>();
 
@@ -63,7 +63,7 @@ final class MovePieces {
      */
     private long catchUpBytes;
 
-    MovePieces(CopyPace pace) {
+    MovePieces(ReplicaCopyThrottle pace) {
         this.pace = pace;
     }
 

@@ -19,7 +19,7 @@ import java.util.Map;
 public final class ReplicaFetcherVerticle extends VerticleBase {
 
     private final ReplicaDependencies deps;
-    private final CopyPace pace;
+    private final ReplicaCopyThrottle pace;
     private final LeaderChanges leaderChanges;
     private final Map<Integer, LeaderLanes> leaders = new HashMap<>();
     private final List<ContextInternal> contexts = new ArrayList<>();
@@ -30,7 +30,7 @@ public final class ReplicaFetcherVerticle extends VerticleBase {
     public ReplicaFetcherVerticle(ReplicaDependencies deps) {
         this.deps = deps;
         this.leaderChanges = new LeaderChanges(deps.nodeId());
-        this.pace = new CopyPace(
+        this.pace = new ReplicaCopyThrottle(
                 deps.nodeId(), deps.recopyBytesPerSecond(), deps.moveBytesPerSecond(), SteadyClock.nowMs());
     }
 

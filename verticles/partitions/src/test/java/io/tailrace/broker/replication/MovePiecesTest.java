@@ -22,7 +22,7 @@ class MovePiecesTest {
     private static final int RATE = 16_000_000;
     private static final long HIGH_WATERMARK = 1_000;
 
-    private final CopyPace pace = new CopyPace(2, RATE, RATE, 0);
+    private final ReplicaCopyThrottle pace = new ReplicaCopyThrottle(2, RATE, RATE, 0);
     private final MovePieces pieces = new MovePieces(pace);
     private PartitionKey moving;
     private Position other;

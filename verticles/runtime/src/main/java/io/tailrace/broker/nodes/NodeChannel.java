@@ -64,7 +64,7 @@ public final class NodeChannel<Q, R> {
     private final VertxInternal vertx;
     private final NodeBus bus;
     private final MetadataView metadata;
-    private final AwaitedNodes awaited;
+    private final PendingNodeRequests awaited;
     private final IntFunction<String> addresses;
     private final Format<Q> requests;
     private final Format<R> responses;
@@ -78,7 +78,7 @@ public final class NodeChannel<Q, R> {
         this.vertx = (VertxInternal) vertx;
         this.bus = new NodeBus(vertx);
         this.metadata = metadata;
-        this.awaited = new AwaitedNodes(metadata);
+        this.awaited = new PendingNodeRequests(metadata);
         this.addresses = addresses;
         this.requests = requests;
         this.responses = responses;

@@ -25,8 +25,8 @@ final class NodeChannelTest {
 
     @Test
     void aNodeThatIsFencedAlreadyGetsItsWholeTimeoutOnlyOnRequest() throws Exception {
-        AwaitedNodesTest.Images images = new AwaitedNodesTest.Images();
-        images.show(AwaitedNodesTest.node(7, true, false));
+        PendingNodeRequestsTest.Images images = new PendingNodeRequestsTest.Images();
+        images.show(PendingNodeRequestsTest.node(7, true, false));
         NodeChannel<NodeCall, NodeCall> channel =
                 NodeChannel.withCodec(vertx, images, node -> "node " + node, NodeCall.class, "calls");
         Promise<NodeCall> response = Promise.promise();

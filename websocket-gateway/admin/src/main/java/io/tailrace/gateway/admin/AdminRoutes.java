@@ -6,7 +6,7 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.kafka.KafkaApis;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.log.RecordTimes;
-import io.tailrace.gateway.stream.EndUsers;
+import io.tailrace.gateway.subscription.EndUsers;
 import io.vertx.core.Future;
 import io.vertx.core.WorkerExecutor;
 import io.vertx.core.json.JsonObject;
@@ -46,17 +46,17 @@ public final class AdminRoutes {
     public AdminRoutes(Dependencies deps) {
         KafkaApis apis = deps.apis();
         PartitionStats stats = new PartitionStats(deps.logs(), deps.metadata(), deps.nodeHistory());
-        ClusterPages cluster =
-                new ClusterPages(deps.nodeId(), deps.metadata(), stats, deps.nodeHistory(), deps.traffic());
-        TopicPages topics = new TopicPages(deps.metadata(), stats, new Retention(apis));
+        ClusterRoutes cluster =
+                new ClusterRoutes(deps.nodeId(), deps.metadata(), stats, deps.nodeHistory(), deps.traffic());
+        TopicRoutes topics = new TopicRoutes(deps.metadata(), stats, new Retention(apis));
         TopicOperations topicOperations = new TopicOperations(apis, topics);
-        ConfigPages topicConfigs = new ConfigPages(apis, ConfigResource.Type.TOPIC);
-        ConfigPages nodeConfigs = new ConfigPages(apis, ConfigResource.Type.BROKER);
-        ConfigPages groupConfigs = new ConfigPages(apis, ConfigResource.Type.GROUP);
+        ConfigRoutes topicConfigs = new ConfigRoutes(apis, ConfigResource.Type.TOPIC);
+        ConfigRoutes nodeConfigs = new ConfigRoutes(apis, ConfigResource.Type.BROKER);
+        ConfigRoutes groupConfigs = new ConfigRoutes(apis, ConfigResource.Type.GROUP);
         GroupOffsets offsets = new GroupOffsets(apis, stats);
         GroupLag lag = new GroupLag(deps.metadata(), new RecordTimes(deps.logs(), deps.workers()));
-        SharePages shares = new SharePages(deps.metadata(), apis, deps.logs(), new LagReport(deps.lagHistory()));
-        GroupPages groups = new GroupPages(deps.metadata(), apis, offsets, lag, deps.lagHistory(), shares);
+        ShareRoutes shares = new ShareRoutes(deps.metadata(), apis, deps.logs(), new LagReport(deps.lagHistory()));
+        GroupRoutes groups = new GroupRoutes(deps.metadata(), apis, offsets, lag, deps.lagHistory(), shares);
         GroupOperations groupOperations = new GroupOperations(apis, topics, offsets, new ResetTargets(apis), shares);
         TopicConsumers consumers = new TopicConsumers(apis, topics, groups, offsets, lag);
         PartitionMoves moves = new PartitionMoves(apis);
@@ -64,23 +64,23 @@ public final class AdminRoutes {
         AclRoutes rules = new AclRoutes(apis);
         ScramUsers users = new ScramUsers(apis, deps.workers());
         ClientQuotas quotas = new ClientQuotas(apis);
-        ConnectionPages connections = new ConnectionPages(deps.users());
+        ConnectionRoutes connections = new ConnectionRoutes(deps.users());
         sampler = new LagSampler(deps.node(), apis, stats, offsets, shares, lag, deps.lagHistory());
 
         add("GET", "cluster", cluster::cluster);
         add("GET", "traffic", cluster::traffic);
-        HealthPages health = new HealthPages(deps.nodeId(), apis);
+        HealthRoutes health = new HealthRoutes(deps.nodeId(), apis);
         add("GET", "status", health::status);
         add("GET", "events", health::events);
-        add("GET", "pages", new AudiencePage(deps.users(), deps.metadata())::describe);
+        add("GET", "pages", new AudienceRoutes(deps.users(), deps.metadata())::describe);
         add("GET", "connections", connections::list);
         add("POST", "connections/disconnect", connections::disconnect);
-        add("GET", "backup", new BackupPage(deps.nodeId(), apis)::status);
-        add("GET", "tiering", new TieringPage(deps.nodeId(), deps.metadata(), apis)::status);
+        add("GET", "backup", new BackupRoutes(deps.nodeId(), apis)::status);
+        add("GET", "tiering", new TieringRoutes(deps.nodeId(), deps.metadata(), apis)::status);
         add("GET", "visitor", UserPermissions::visitor);
         add("GET", "brokers/{id}/configs", nodeConfigs::describe);
         add("PATCH", "brokers/{id}/configs", nodeConfigs::alter);
-        add("GET", "mirror", new MirrorPage(apis)::describe);
+        add("GET", "mirror", new MirrorRoutes(apis)::describe);
         add("GET", "scale", removal::progress);
         addPatient("scale", removal::scale);
         addPatient("drain", removal::drainThis);

@@ -39,12 +39,13 @@ final class GroupOperations {
     private static final int NO_GENERATION = -1;
 
     private final KafkaApis apis;
-    private final TopicPages topics;
+    private final TopicRoutes topics;
     private final GroupOffsets offsets;
     private final ResetTargets targets;
-    private final SharePages shares;
+    private final ShareRoutes shares;
 
-    GroupOperations(KafkaApis apis, TopicPages topics, GroupOffsets offsets, ResetTargets targets, SharePages shares) {
+    GroupOperations(
+            KafkaApis apis, TopicRoutes topics, GroupOffsets offsets, ResetTargets targets, ShareRoutes shares) {
         this.apis = apis;
         this.topics = topics;
         this.offsets = offsets;

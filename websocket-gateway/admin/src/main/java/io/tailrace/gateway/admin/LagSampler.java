@@ -37,7 +37,7 @@ public final class LagSampler {
     private final KafkaApis apis;
     private final PartitionStats stats;
     private final GroupOffsets offsets;
-    private final SharePages shares;
+    private final ShareRoutes shares;
     private final GroupLag lag;
     private final LagHistory history;
 
@@ -46,7 +46,7 @@ public final class LagSampler {
             KafkaApis apis,
             PartitionStats stats,
             GroupOffsets offsets,
-            SharePages shares,
+            ShareRoutes shares,
             GroupLag lag,
             LagHistory history) {
         this.node = node;
@@ -72,7 +72,7 @@ public final class LagSampler {
         return apis.ask(node, 5, new ListGroupsRequestData(), ListGroupsResponseData.class)
                 .compose(response -> {
                     List<ListedGroup> groups = response.groups().stream()
-                            .sorted(Comparator.comparing(group -> !GroupPages.hasMembers(group)))
+                            .sorted(Comparator.comparing(group -> !GroupRoutes.hasMembers(group)))
                             .limit(MAX_GROUPS)
                             .toList();
                     // Sample the partitions even if there are no groups. That records each node's disks, so that they
@@ -88,8 +88,8 @@ public final class LagSampler {
     }
 
     private Future<Map<String, LagHistory.Point>> sample(long nowMs, List<ListedGroup> groups) {
-        List<String> shared = ids(groups, SharePages::isShared);
-        List<String> others = ids(groups, group -> !SharePages.isShared(group));
+        List<String> shared = ids(groups, ShareRoutes::isShared);
+        List<String> others = ids(groups, group -> !ShareRoutes.isShared(group));
         return Future.all(offsets.committed(node, others), shares.positions(node, shared))
                 .compose(both -> {
                     Map<String, List<GroupOffsets.Committed>> positions = new HashMap<>(both.resultAt(0));

@@ -19,12 +19,12 @@ import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 final class TopicConsumers {
 
     private final KafkaApis apis;
-    private final TopicPages topics;
-    private final GroupPages groups;
+    private final TopicRoutes topics;
+    private final GroupRoutes groups;
     private final GroupOffsets offsets;
     private final GroupLag lag;
 
-    TopicConsumers(KafkaApis apis, TopicPages topics, GroupPages groups, GroupOffsets offsets, GroupLag lag) {
+    TopicConsumers(KafkaApis apis, TopicRoutes topics, GroupRoutes groups, GroupOffsets offsets, GroupLag lag) {
         this.apis = apis;
         this.topics = topics;
         this.groups = groups;

@@ -34,9 +34,9 @@ final class TopicOperations {
     private static final long ALL = -1;
 
     private final KafkaApis apis;
-    private final TopicPages topics;
+    private final TopicRoutes topics;
 
-    TopicOperations(KafkaApis apis, TopicPages topics) {
+    TopicOperations(KafkaApis apis, TopicRoutes topics) {
         this.apis = apis;
         this.topics = topics;
     }

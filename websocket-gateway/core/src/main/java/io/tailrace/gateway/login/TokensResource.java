@@ -10,8 +10,6 @@ import io.tailrace.gateway.http.Body;
 import io.tailrace.gateway.log.Revocations;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.wire.BadFrameException;
-import io.tailrace.gateway.wire.Jwt;
-import io.tailrace.gateway.wire.TokenRequest;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;

@@ -18,7 +18,7 @@ public final class ExpiryTimer {
      *
      * @return the id of the new timer, or {@link #NONE}
      */
-    public static long reset(long timer, LoopDependencies shared, Visitor visitor, Pulsed connection) {
+    public static long reset(long timer, LoopDependencies shared, Visitor visitor, KeepAliveConnection connection) {
         cancel(timer, shared);
         long leftMs = visitor.expiresInMs();
         return leftMs > 2L * shared.limits().pingMs()

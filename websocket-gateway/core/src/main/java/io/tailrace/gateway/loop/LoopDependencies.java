@@ -7,7 +7,7 @@ import io.tailrace.gateway.login.HttpAuthenticator;
 import io.tailrace.gateway.presence.Presence;
 import io.tailrace.gateway.session.Limits;
 import io.tailrace.gateway.session.PublishSessions;
-import io.tailrace.gateway.stream.EventLoopServices;
+import io.tailrace.gateway.subscription.EventLoopServices;
 import io.tailrace.gateway.wire.Inflate;
 import io.vertx.core.internal.ContextInternal;
 import org.jspecify.annotations.Nullable;

@@ -28,7 +28,7 @@ public final class PingTimer {
      * The connections, grouped by the timer tick in which they are checked. A connection's tick follows from its
      * identity hash, so it can be removed without a search.
      */
-    private final List<Set<Pulsed>> rounds = new ArrayList<>(TICKS);
+    private final List<Set<KeepAliveConnection>> rounds = new ArrayList<>(TICKS);
 
     private long timer = NO_TIMER;
     private int tick;
@@ -52,18 +52,18 @@ public final class PingTimer {
         return size >= most;
     }
 
-    private Set<Pulsed> round(Pulsed connection) {
+    private Set<KeepAliveConnection> round(KeepAliveConnection connection) {
         return rounds.get(Math.floorMod(System.identityHashCode(connection), TICKS));
     }
 
-    public void add(Pulsed connection) {
+    public void add(KeepAliveConnection connection) {
         size += round(connection).add(connection) ? 1 : 0;
         if (timer == NO_TIMER) {
             timer = vertx.setPeriodic(tickMs, due -> tick(SteadyClock.nowMs()));
         }
     }
 
-    public void remove(Pulsed connection) {
+    public void remove(KeepAliveConnection connection) {
         size -= round(connection).remove(connection) ? 1 : 0;
         if (size == 0 && timer != NO_TIMER) {
             vertx.cancelTimer(timer);
@@ -91,7 +91,7 @@ public final class PingTimer {
      * @param spreadMs the time over which the reconnects are spread
      */
     public void drain(long spreadMs) {
-        List<Pulsed> all = rounds.stream().flatMap(Set::stream).toList();
+        List<KeepAliveConnection> all = rounds.stream().flatMap(Set::stream).toList();
         for (int i = 0; i < all.size(); i++) {
             all.get(i).drain((i + 1) * spreadMs / all.size());
         }
@@ -106,7 +106,7 @@ public final class PingTimer {
             rechecks = true;
             vertx.setTimer(RECHECK_MS, due -> {
                 rechecks = false;
-                rounds.stream().flatMap(Set::stream).toList().forEach(Pulsed::recheck);
+                rounds.stream().flatMap(Set::stream).toList().forEach(KeepAliveConnection::recheck);
             });
         }
     }

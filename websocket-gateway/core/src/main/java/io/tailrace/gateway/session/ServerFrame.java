@@ -3,7 +3,7 @@ package io.tailrace.gateway.session;
 
 import io.tailrace.gateway.presence.Member;
 import io.tailrace.gateway.presence.Signals;
-import io.tailrace.gateway.search.Older;
+import io.tailrace.gateway.wire.Older;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -22,7 +22,7 @@ public final class BadFrameException extends RuntimeException {
         this(code, message, OptionalLong.empty(), OptionalLong.empty());
     }
 
-    BadFrameException(String message) {
+    public BadFrameException(String message) {
         this(ErrorCode.BAD_FRAME, message);
     }
 

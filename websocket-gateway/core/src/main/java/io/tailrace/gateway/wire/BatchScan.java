@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * <p>It decompresses record by record, so a small batch that expands to gigabytes costs only as much as is read. An
  * instance scans one read of the log, on a worker thread.
  */
-final class BatchScan {
+public final class BatchScan {
 
     private static final Logger LOG = LoggerFactory.getLogger(BatchScan.class);
 
@@ -32,7 +32,7 @@ final class BatchScan {
      * The maximum size of a decompressed record; a larger one is skipped with the rest of its batch. It is a small
      * fraction of the heap, because several records are in memory at a time, each in several encodings.
      */
-    static final int MAX_RECORD_BYTES = Math.clamp(Runtime.getRuntime().maxMemory() / 32, 8 << 20, 1 << 28);
+    public static final int MAX_RECORD_BYTES = Math.clamp(Runtime.getRuntime().maxMemory() / 32, 8 << 20, 1 << 28);
 
     private final BufferSupplier buffers = BufferSupplier.create();
     private final FramedRecord.Wrapper frames = new FramedRecord.Wrapper();
@@ -47,13 +47,13 @@ final class BatchScan {
      *
      * @param aborted the aborted transactions that the read of the log returned
      */
-    BatchScan(Position from, List<AbortedTransaction> aborted) {
+    public BatchScan(Position from, List<AbortedTransaction> aborted) {
         this.position = from;
         this.committed = new Committed(aborted);
     }
 
     /** Receives records in offset order. */
-    interface Visitor {
+    public interface Visitor {
 
         /**
          * Handles one record. Returns false to reject it and stop the scan, whose position then stays before this
@@ -74,7 +74,7 @@ final class BatchScan {
      * Returns where a later scan would continue: after the last record that the visitor accepted, and after any offsets
      * that were skipped since.
      */
-    Position position() {
+    public Position position() {
         return position;
     }
 
@@ -82,7 +82,7 @@ final class BatchScan {
      * Passes the committed records of the batches to the visitor. Returns false if the visitor stopped the scan before
      * the end.
      */
-    boolean run(ByteBuffer batches, Visitor visitor) {
+    public boolean run(ByteBuffer batches, Visitor visitor) {
         RecordBatchView view = new RecordBatchView().over(batches);
         for (RecordBatch batch : MemoryRecords.readableRecords(batches).batches()) {
             view.next();

@@ -13,7 +13,7 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes the records of one partition into consecutive chunks, for one encoding. Not thread-safe. */
-final class ChunkWriter {
+public final class ChunkWriter {
 
     /**
      * An upper estimate of the bytes that a chunk of one record needs in addition to the record's key, value and
@@ -40,7 +40,7 @@ final class ChunkWriter {
     private long timestampMs = -1;
     private int lastAt;
 
-    ChunkWriter(PartitionKey partition, View view, Position from) {
+    public ChunkWriter(PartitionKey partition, View view, Position from) {
         this.partition = partition;
         this.encoding = view.encoding();
         this.schemas = view.schemas();
@@ -61,7 +61,7 @@ final class ChunkWriter {
      *
      * @param size the result of {@link #payload} for the record
      */
-    void add(Record record, long size) {
+    public void add(Record record, long size) {
         begin(size);
         encoding.record(out, partition.partition(), record, FramedRecord.decoded(record, schemas));
         count(record, size);
@@ -104,7 +104,7 @@ final class ChunkWriter {
     }
 
     /** Returns the records that were added since the last chunk; the chunk may be empty. */
-    Chunk<Buffer> take(Position next) {
+    public Chunk<Buffer> take(Position next) {
         Buffer body = count == 0
                 ? Buffer.buffer()
                 : encoding.end(out, partition.topicId(), partition.partition(), next, timestampMs, bytes);
@@ -117,7 +117,7 @@ final class ChunkWriter {
     }
 
     /** Returns the total size of a record's key, value, header names and header values. */
-    static long payload(Record record) {
+    public static long payload(Record record) {
         long size = (long) Math.max(0, record.keySize()) + Math.max(0, record.valueSize());
         for (Header header : record.headers()) {
             size += header.key().length() + (header.value() == null ? 0 : header.value().length);

@@ -171,7 +171,7 @@ public final class ClientFrames {
     }
 
     /** Checks a client's name, which operators see in lists and logs. */
-    static String name(String name) {
+    public static String name(String name) {
         if (name.isBlank() || name.length() > MAX_NAME_LENGTH || name.chars().anyMatch(Character::isISOControl)) {
             throw new BadFrameException(
                     "\"name\" must have 1 to " + MAX_NAME_LENGTH + " characters, and no control characters");

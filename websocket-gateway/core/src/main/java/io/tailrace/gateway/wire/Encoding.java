@@ -123,7 +123,7 @@ public enum Encoding {
      *
      * @param preview longer keys and values are cut to this many bytes, with their full size in {@code truncated}
      */
-    static Buffer object(int partition, Record record, @Nullable Decoded decoded, int preview) {
+    public static Buffer object(int partition, Record record, @Nullable Decoded decoded, int preview) {
         FrameBytes out = new FrameBytes((int) Math.min(Integer.MAX_VALUE / 2, objectBytes(record, decoded, preview)));
         out.raw("{\"partition\":").number(partition).raw(",");
         fields(out, record, decoded, preview);
@@ -133,7 +133,7 @@ public enum Encoding {
     }
 
     /** Estimates the size of {@link #object}. */
-    static long objectBytes(Record record, @Nullable Decoded decoded, int preview) {
+    public static long objectBytes(Record record, @Nullable Decoded decoded, int preview) {
         long size = 256L
                 + (decoded == null ? 0 : decoded.bytes(preview))
                 + Math.min(preview, Math.max(0, record.keySize()))

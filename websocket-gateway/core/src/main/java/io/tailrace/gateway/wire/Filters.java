@@ -17,7 +17,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Parses the filters that clients send. */
-final class Filters {
+public final class Filters {
 
     /** The maximum number of header and field tests in a filter, which limits the work for each record. */
     private static final int MAX_TESTS = 16;
@@ -26,7 +26,7 @@ final class Filters {
 
     private Filters() {}
 
-    static Filter of(@Nullable Object filter) {
+    public static Filter of(@Nullable Object filter) {
         if (filter == null) {
             return Filter.ALL;
         }

@@ -9,9 +9,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the fields of an untrusted JSON object, and throws {@link BadFrameException} for invalid ones. */
-record JsonFields(JsonObject object) {
+public record JsonFields(JsonObject object) {
 
-    static JsonFields parse(String text) {
+    public static JsonFields parse(String text) {
         try {
             return new JsonFields(new JsonObject(text));
         } catch (DecodeException notJson) {
@@ -28,7 +28,7 @@ record JsonFields(JsonObject object) {
     }
 
     /** Rejects unknown fields. */
-    JsonFields only(Set<String> known) {
+    public JsonFields only(Set<String> known) {
         for (String name : object.fieldNames()) {
             if (!known.contains(name)) {
                 throw new BadFrameException(
@@ -39,22 +39,22 @@ record JsonFields(JsonObject object) {
     }
 
     @Nullable
-    Object any(String name) {
+    public Object any(String name) {
         return object.getValue(name);
     }
 
-    boolean has(String name) {
+    public boolean has(String name) {
         return object.containsKey(name);
     }
 
-    String text(String name) {
+    public String text(String name) {
         if (object.getValue(name) instanceof String text) {
             return text;
         }
         throw new BadFrameException("\"" + name + "\" must be a string");
     }
 
-    boolean truth(String name) {
+    public boolean truth(String name) {
         if (object.getValue(name) instanceof Boolean truth) {
             return truth;
         }
@@ -62,28 +62,28 @@ record JsonFields(JsonObject object) {
     }
 
     /** Returns a field that must be an integer from 0 to 2^53, the range in which JavaScript's numbers are exact. */
-    long number(String name) {
+    public long number(String name) {
         return number(name, object.getValue(name));
     }
 
-    long number(String name, long fallback) {
+    public long number(String name, long fallback) {
         return object.containsKey(name) ? number(name) : fallback;
     }
 
-    static boolean isNumber(@Nullable Object value) {
+    public static boolean isNumber(@Nullable Object value) {
         return (value instanceof Integer || value instanceof Long)
                 && ((Number) value).longValue() >= 0
                 && ((Number) value).longValue() <= 1L << 53;
     }
 
-    static long number(String name, @Nullable Object value) {
+    public static long number(String name, @Nullable Object value) {
         if (value instanceof Number whole && isNumber(whole)) {
             return whole.longValue();
         }
         throw new BadFrameException("\"" + name + "\" must be a whole number from 0 to 2^53");
     }
 
-    static int partition(@Nullable Object value) {
+    public static int partition(@Nullable Object value) {
         return (int) Math.min(Integer.MAX_VALUE, number("partition", value));
     }
 
@@ -94,7 +94,7 @@ record JsonFields(JsonObject object) {
         throw new BadFrameException("\"" + name + "\" must be an object");
     }
 
-    List<?> list(String name) {
+    public List<?> list(String name) {
         if (!object.containsKey(name)) {
             return List.of();
         }

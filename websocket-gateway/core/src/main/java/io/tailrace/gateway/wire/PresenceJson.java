@@ -8,16 +8,16 @@ import java.nio.charset.StandardCharsets;
  * Validates the JSON object that a client or its token shows to others in presence lists. Its size is limited, because
  * each node keeps the objects of all subscribers.
  */
-final class PresenceJson {
+public final class PresenceJson {
 
-    static final String NONE = "{}";
+    public static final String NONE = "{}";
 
     private static final int MAX_BYTES = 1024;
 
     private PresenceJson() {}
 
     /** Returns the field {@code data} as JSON text, or throws if it is too large. */
-    static String of(JsonFields fields) {
+    public static String of(JsonFields fields) {
         JsonObject data = fields.object("data").object();
         String text = data.encode();
         if (text.getBytes(StandardCharsets.UTF_8).length > MAX_BYTES) {

@@ -2,8 +2,6 @@
 package io.tailrace.gateway.wire;
 
 import io.tailrace.gateway.presence.Member;
-import io.tailrace.gateway.search.Older;
-import io.tailrace.gateway.search.Range;
 import io.tailrace.gateway.session.Limits;
 import io.tailrace.gateway.session.ServerFrame;
 import io.vertx.core.json.JsonArray;

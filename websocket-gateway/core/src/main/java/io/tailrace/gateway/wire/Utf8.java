@@ -50,7 +50,7 @@ public final class Utf8 {
     }
 
     /** Whether the bytes are not readable text: invalid UTF-8, or control characters other than white space and escapes. */
-    static boolean isBinary(ByteBuffer bytes) {
+    public static boolean isBinary(ByteBuffer bytes) {
         for (int i = bytes.position(); i < bytes.limit(); i++) {
             byte b = bytes.get(i);
             if (b >= 0 && b < 0x20 && (b < '\t' || b > '\r') && b != ESCAPE || b == 0x7F) {

@@ -69,7 +69,7 @@ public final class View {
     }
 
     @Nullable
-    Decoded decoded(Record record) {
+    public Decoded decoded(Record record) {
         return FramedRecord.decoded(record, schemas);
     }
 
@@ -126,7 +126,7 @@ public final class View {
                         : filter.key() == null && filter.keyPrefix() == null);
     }
 
-    boolean shows(Record record) {
+    public boolean shows(Record record) {
         return showsAll || (keyFits(record.key()) && headersFit(record.headers()) && fieldsFit(record));
     }
 
@@ -145,7 +145,7 @@ public final class View {
      * registry is unavailable, because the filter would otherwise skip records that match.
      */
     @Nullable
-    ByteBuffer valueToTest(Record record) {
+    public ByteBuffer valueToTest(Record record) {
         Decoded decoded = decoded(record);
         Decoded.Part value = decoded == null ? null : decoded.value();
         if (value != null && value.isPending()) {

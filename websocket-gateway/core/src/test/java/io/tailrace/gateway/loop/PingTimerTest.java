@@ -19,7 +19,7 @@ final class PingTimerTest {
     private final List<Connection> connections = new ArrayList<>();
     private int seen;
 
-    private final class Connection implements Pulsed {
+    private final class Connection implements KeepAliveConnection {
         private int times;
 
         @Override

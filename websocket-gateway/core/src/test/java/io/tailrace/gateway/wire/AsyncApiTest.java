@@ -7,8 +7,6 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.gateway.presence.Member;
 import io.tailrace.gateway.presence.Room;
 import io.tailrace.gateway.presence.Signals;
-import io.tailrace.gateway.search.Older;
-import io.tailrace.gateway.search.Range;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.ErrorCode;

@@ -2,7 +2,7 @@
 package io.tailrace.broker.api.config;
 
 import io.tailrace.broker.api.NodeProperties;
-import io.tailrace.cluster.config.KafkaKeys;
+import io.tailrace.cluster.config.KafkaConfigKeys;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerRequest.ConfigChange;
@@ -40,7 +40,7 @@ public record NodeSettings(
         boolean isOfAll =
                 resource.type() == ConfigResource.Type.BROKER && resource.name().isEmpty();
         return resource.changes().stream()
-                .filter(it -> isOfAll && it.operation() == ConfigOperation.SET && KafkaKeys.isDynamic(it.key()))
+                .filter(it -> isOfAll && it.operation() == ConfigOperation.SET && KafkaConfigKeys.isDynamic(it.key()))
                 .toList();
     }
 

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.bench;
+
+import com.sun.management.ThreadMXBean;
+import java.lang.management.ManagementFactory;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.HdrHistogram.Histogram;
+
+/**
+ * Compares the reactive client with kafka-clients: CPU and allocation per record, acknowledgement latency, and the cost
+ * of idle group members. Both run in this process, in alternating order. CPU time includes garbage collection but not
+ * JIT compilation.
+ */
+final class ClientsWorkload implements Workload.OneShot {
+
+    private static final int PARTITIONS = 3;
+    private static final int RECORD_BYTES = 100;
+    private static final int BATCH_BYTES = 512 << 10;
+    private static final int MEMBERS = 100;
+    private static final int PAUSE_MS = 3;
+    private static final int SETTLE_MS = 5_000;
+    private static final long MAX_LATENCY_NS = 60_000_000_000L;
+    private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+    private enum Contestant {
+        TAILRACE,
+        KAFKA;
+
+        RecordClient start(Target target) {
+            return this == TAILRACE
+                    ? new ReactiveRecordClient(target, BATCH_BYTES)
+                    : new KafkaRecordClient(target, BATCH_BYTES);
+        }
+    }
+
+    private interface Work {
+        void run() throws Exception;
+    }
+
+    private final int records;
+    private final int idleMs;
+    private boolean isWarm;
+    private boolean isReversed;
+
+    ClientsWorkload(int records, int idleMs) {
+        this.records = records;
+        this.idleMs = idleMs;
+    }
+
+    @Override
+    public String name() {
+        return "clients";
+    }
+
+    @Override
+    public boolean wantsWarmBroker() {
+        return false;
+    }
+
+    @Override
+    public List<Measure> run(Target target, Progress progress) throws Exception {
+        List<Contestant> turns =
+                isReversed ? List.of(Contestant.KAFKA, Contestant.TAILRACE) : List.of(Contestant.values());
+        isReversed = !isReversed;
+        if (!isWarm) {
+            isWarm = true;
+            for (Contestant contestant : turns) {
+                records(contestant, target);
+            }
+        }
+        List<Measure> found = new ArrayList<>();
+        for (Contestant contestant : turns) {
+            found.addAll(records(contestant, target));
+            progress.at(found.size() / 22.0);
+        }
+        for (Contestant contestant : turns) {
+            found.addAll(members(contestant, target));
+            progress.at(found.size() / 22.0);
+        }
+        found.sort((one, other) -> one.name().compareTo(other.name()));
+        return found;
+    }
+
+    private List<Measure> records(Contestant contestant, Target target) throws Exception {
+        List<Measure> found = new ArrayList<>();
+        String topic = Clients.createTopic(target, PARTITIONS, Map.of());
+        byte[] value = new byte[RECORD_BYTES];
+        try (RecordClient client = contestant.start(target)) {
+            cost(found, "write", contestant, () -> client.write(topic, records, value));
+            cost(found, "read", contestant, () -> client.read(topic, records));
+            cost(found, "join", contestant, () -> client.readAsMember(topic, records));
+            Histogram confirmed = new Histogram(MAX_LATENCY_NS, 3);
+            for (int i = 0; i < records / 1_000; i++) {
+                TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
+                long beginNs = System.nanoTime();
+                client.writeOne(topic, value);
+                confirmed.recordValue(System.nanoTime() - beginNs);
+            }
+            found.add(measure("confirmed.p50", contestant, confirmed.getValueAtPercentile(50) / 1e6, "ms"));
+            found.add(measure("confirmed.p99", contestant, confirmed.getValueAtPercentile(99) / 1e6, "ms"));
+        } finally {
+            Clients.deleteTopic(target, topic);
+        }
+        return found;
+    }
+
+    private void cost(List<Measure> found, String what, Contestant contestant, Work work) throws Exception {
+        double cpuS = own().busyS();
+        long bytes = THREADS.getTotalThreadAllocatedBytes();
+        work.run();
+        found.add(measure(what + ".cpu", contestant, (own().busyS() - cpuS) * 1e6 / records, "us/record"));
+        found.add(measure(
+                what + ".allocated",
+                contestant,
+                (double) (THREADS.getTotalThreadAllocatedBytes() - bytes) / records,
+                "B/record"));
+    }
+
+    private List<Measure> members(Contestant contestant, Target target) throws Exception {
+        String topic = Clients.createTopic(target, MEMBERS, Map.of());
+        int threads = THREADS.getThreadCount();
+        long heap = liveHeapBytes();
+        try (RecordClient client = contestant.start(target)) {
+            client.join(topic, MEMBERS);
+            TimeUnit.MILLISECONDS.sleep(SETTLE_MS);
+            double cpuS = own().busyS();
+            TimeUnit.MILLISECONDS.sleep(idleMs);
+            double idleS = own().busyS() - cpuS;
+            return List.of(
+                    measure("members_" + MEMBERS + ".cpu", contestant, idleS * 1e6 / idleMs, "ms/s"),
+                    measure("members_" + MEMBERS + ".threads", contestant, THREADS.getThreadCount() - threads, ""),
+                    measure(
+                            "members_" + MEMBERS + ".heap",
+                            contestant,
+                            (liveHeapBytes() - heap) / (double) (1 << 20),
+                            "MiB"));
+        } finally {
+            Clients.deleteTopic(target, topic);
+        }
+    }
+
+    private static Measure measure(String what, Contestant contestant, double value, String unit) {
+        return new Measure("clients." + what + "." + contestant.name().toLowerCase(Locale.ROOT), value, unit);
+    }
+
+    private static ProcessStats own() {
+        return ProcessStats.read(ProcessHandle.current().pid());
+    }
+
+    private static long liveHeapBytes() {
+        System.gc();
+        return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+    }
+}

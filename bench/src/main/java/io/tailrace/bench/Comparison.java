@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.bench;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The samples of all targets. Samples with the same index are from the same round. */
+public final class Comparison {
+
+    private final List<Target> targets;
+    private final Map<String, Row> rows = new LinkedHashMap<>();
+
+    Comparison(List<Target> targets) {
+        this.targets = List.copyOf(targets);
+    }
+
+    /** The samples of one measure: for each target, in the order of the targets, its value in each round. */
+    record Row(String unit, List<List<Double>> samples) {
+
+        Estimate estimate(int target) {
+            return Estimate.of(samples.get(target));
+        }
+
+        double median(int target) {
+            return estimate(target).median();
+        }
+
+        /**
+         * Returns the median, over the rounds, of the first target's value divided by the given target's value in the
+         * same round.
+         */
+        Estimate pairedRatio(int target) {
+            return Estimate.ofRatios(samples.getFirst(), samples.get(target));
+        }
+
+        double lowest(int target) {
+            return samples.get(target).stream().mapToDouble(d -> d).min().orElse(Double.NaN);
+        }
+
+        double highest(int target) {
+            return samples.get(target).stream().mapToDouble(d -> d).max().orElse(Double.NaN);
+        }
+
+        /** Returns the first target's median divided by the second's. */
+        double ratio() {
+            return median(0) / median(1);
+        }
+    }
+
+    List<Target> targets() {
+        return targets;
+    }
+
+    Map<String, Row> rows() {
+        return rows;
+    }
+
+    void add(int target, List<Measure> measures) {
+        for (Measure measure : measures) {
+            rows.computeIfAbsent(measure.name(), name -> emptyRow(measure.unit()))
+                    .samples()
+                    .get(target)
+                    .add(measure.value());
+        }
+    }
+
+    private Row emptyRow(String unit) {
+        List<List<Double>> samples = new ArrayList<>();
+        targets.forEach(target -> samples.add(new ArrayList<>()));
+        return new Row(unit, samples);
+    }
+
+    @Override
+    public String toString() {
+        return Arrays.toString(targets.toArray()) + rows;
+    }
+}

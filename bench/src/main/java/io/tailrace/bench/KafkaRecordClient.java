@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.bench;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.WakeupException;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+
+/** The {@link RecordClient} that uses Apache Kafka's Java clients. Each group member needs its own thread. */
+final class KafkaRecordClient implements RecordClient {
+
+    private static final Duration POLL = Duration.ofSeconds(1);
+
+    /** An idle group member and its polling thread. */
+    private record Member(KafkaConsumer<byte[], byte[]> consumer, Thread thread) {}
+
+    private final Target target;
+    private final int batchBytes;
+    private final KafkaProducer<byte[], byte[]> unbatchedProducer;
+    private final List<Member> members = new ArrayList<>();
+
+    KafkaRecordClient(Target target, int batchBytes) {
+        this.target = target;
+        this.batchBytes = batchBytes;
+        this.unbatchedProducer = Clients.producer(target, Map.of("linger.ms", 0));
+    }
+
+    @Override
+    public void write(String topic, int records, byte[] value) {
+        AtomicReference<Exception> refusal = new AtomicReference<>();
+        try (KafkaProducer<byte[], byte[]> producer = Clients.producer(target, Map.of("batch.size", batchBytes))) {
+            for (int i = 0; i < records; i++) {
+                var unused = producer.send(new ProducerRecord<>(topic, value), (written, failure) -> {
+                    if (failure != null) {
+                        refusal.set(failure);
+                    }
+                });
+            }
+        }
+        if (refusal.get() != null) {
+            throw new IllegalStateException("a record was not written", refusal.get());
+        }
+    }
+
+    @Override
+    public void writeOne(String topic, byte[] value) throws Exception {
+        unbatchedProducer.send(new ProducerRecord<>(topic, value)).get();
+    }
+
+    @Override
+    public void read(String topic, int records) {
+        try (KafkaConsumer<byte[], byte[]> consumer = consumer("")) {
+            List<TopicPartition> all = consumer.partitionsFor(topic).stream()
+                    .map(partition -> new TopicPartition(topic, partition.partition()))
+                    .toList();
+            consumer.assign(all);
+            consumer.seekToBeginning(all);
+            poll(consumer, records);
+        }
+    }
+
+    @Override
+    public void readAsMember(String topic, int records) {
+        try (KafkaConsumer<byte[], byte[]> consumer = consumer("bench-" + UUID.randomUUID())) {
+            consumer.subscribe(List.of(topic));
+            poll(consumer, records);
+        }
+    }
+
+    private static void poll(KafkaConsumer<byte[], byte[]> consumer, int records) {
+        int seen = 0;
+        while (seen < records) {
+            for (var record : consumer.poll(POLL)) {
+                seen += record.value() == null ? 0 : 1;
+            }
+        }
+    }
+
+    private KafkaConsumer<byte[], byte[]> consumer(String group) {
+        Map<String, Object> settings = new HashMap<>(Map.of(
+                "bootstrap.servers",
+                target.bootstrap(),
+                "auto.offset.reset",
+                "earliest",
+                "enable.auto.commit",
+                !group.isEmpty()));
+        if (!group.isEmpty()) {
+            settings.putAll(Map.of("group.id", group, "group.protocol", "consumer"));
+        }
+        return new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+    }
+
+    @Override
+    public void join(String topic, int count) {
+        String group = "bench-" + UUID.randomUUID();
+        for (int i = 0; i < count; i++) {
+            KafkaConsumer<byte[], byte[]> consumer = consumer(group);
+            consumer.subscribe(List.of(topic));
+            members.add(new Member(consumer, Thread.ofPlatform().start(() -> {
+                try (consumer) {
+                    poll(consumer, Integer.MAX_VALUE);
+                } catch (WakeupException ended) {
+                    // close() has woken the consumer to stop this thread
+                }
+            })));
+        }
+    }
+
+    @Override
+    public void close() {
+        unbatchedProducer.close();
+        members.forEach(member -> member.consumer().wakeup());
+        for (Member member : members) {
+            try {
+                member.thread().join();
+            } catch (InterruptedException stopped) {
+                Thread.currentThread().interrupt();
+                return;
+            }
+        }
+    }
+}

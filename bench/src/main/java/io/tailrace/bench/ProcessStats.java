@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.bench;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * The resource usage of a Linux process, from {@code /proc} (proc(5)).
+ *
+ * @param cpuS the user and system time of all threads, in seconds
+ * @param jitS the part of {@code cpuS} that HotSpot's JIT compiler threads have used; 0 for other programs. It is
+ *     separate because it dominates in a newly started JVM, and vanishes in a warm one
+ * @param residentBytes the current resident memory
+ * @param fileCount the number of open file descriptors
+ */
+public record ProcessStats(double cpuS, double jitS, long residentBytes, int fileCount) {
+
+    /** The kernel's USER_HZ, the unit of CPU times in {@code /proc}. It is 100 on every Linux that a JVM runs on. */
+    private static final double TICKS_PER_S = 100;
+
+    private static final long PAGE_BYTES = 4096;
+
+    /** Reads the usage of a process. Throws if there is no such process. */
+    public static ProcessStats read(long pid) {
+        Path proc = Path.of("/proc", Long.toString(pid));
+        try {
+            String[] stat = fields(Files.readString(proc.resolve("stat")));
+            double jitS = 0;
+            try (DirectoryStream<Path> tasks = Files.newDirectoryStream(proc.resolve("task"))) {
+                for (Path task : tasks) {
+                    jitS += jitSeconds(task);
+                }
+            }
+            int files = 0;
+            try (DirectoryStream<Path> fds = Files.newDirectoryStream(proc.resolve("fd"))) {
+                for (Path ignored : fds) {
+                    files++;
+                }
+            }
+            long pages = Long.parseLong(Files.readString(proc.resolve("statm")).split(" ")[1]);
+            return new ProcessStats(cpuSeconds(stat), jitS, pages * PAGE_BYTES, files);
+        } catch (IOException e) {
+            throw new UncheckedIOException("the broker's process " + pid + " cannot be read: has it died?", e);
+        }
+    }
+
+    /** Returns the combined usage of both processes. */
+    public ProcessStats plus(ProcessStats other) {
+        return new ProcessStats(
+                cpuS + other.cpuS, jitS + other.jitS, residentBytes + other.residentBytes, fileCount + other.fileCount);
+    }
+
+    /** Returns the CPU seconds that the process has used, excluding its JIT compiler threads. */
+    public double busyS() {
+        return cpuS - jitS;
+    }
+
+    private static double jitSeconds(Path task) {
+        try {
+            String stat = Files.readString(task.resolve("stat"));
+            String thread = stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
+            return thread.startsWith("C1 Compiler") || thread.startsWith("C2 Compiler") ? cpuSeconds(fields(stat)) : 0;
+        } catch (IOException e) {
+            return 0; // the thread ended after it was listed
+        }
+    }
+
+    /**
+     * Splits a line of {@code /proc/PID/stat} into the fields that follow the command name. That name is in
+     * parentheses, and may itself contain spaces and parentheses.
+     */
+    private static String[] fields(String stat) {
+        return stat.substring(stat.lastIndexOf(')') + 2).split(" ");
+    }
+
+    private static double cpuSeconds(String[] stat) {
+        return (Long.parseLong(stat[11]) + Long.parseLong(stat[12])) / TICKS_PER_S;
+    }
+}

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.bench.local;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Starts a Tailrace node from its jar, with the flags that {@code bin/tailrace} gives the JVM.
+ *
+ * @param program the path of a {@code tailrace.jar} that lies beside its libraries, or a class path
+ * @param home the folder that has {@code bin/jvm}
+ */
+record TailraceNode(String program, Path home) implements Build {
+
+    private static final String MAIN = "io.tailrace.broker.Main";
+    private static final int AOT_CACHE = 25;
+    /** Matches a default that {@code bin/tailrace} exports for the C library. Builds differ in these. */
+    private static final Pattern MALLOC_SETTING = Pattern.compile("(MALLOC_\\w+):-(\\d+)");
+
+    private static final String SECRET = UUID.randomUUID().toString();
+
+    /** Returns the Tailrace build that this process runs from. */
+    static TailraceNode ours() {
+        return new TailraceNode(System.getProperty("java.class.path"), ourHome());
+    }
+
+    /**
+     * Returns the Tailrace build at the given jar or class path. If the jar is in a checkout or distribution, nodes use
+     * the JVM flags from there.
+     */
+    static TailraceNode of(String program) {
+        if (program.contains(File.pathSeparator)) {
+            return new TailraceNode(program, ourHome());
+        }
+        Path real = Path.of(program).toAbsolutePath().normalize();
+        if (!Files.isRegularFile(real)) {
+            throw new IllegalArgumentException("there is no " + real);
+        }
+        Path home = Stream.of("..", "../../..")
+                .map(up -> real.resolve(up).normalize())
+                .filter(TailraceNode::hasFlags)
+                .findFirst()
+                .orElseGet(TailraceNode::ourHome);
+        return new TailraceNode(real.toString(), home);
+    }
+
+    static Path ourHome() {
+        return Path.of(System.getProperty("tailrace.home", "."))
+                .toAbsolutePath()
+                .normalize();
+    }
+
+    private static boolean hasFlags(Path home) {
+        return Files.isRegularFile(home.resolve("bin/jvm/broker"));
+    }
+
+    @Override
+    public String defaultName() {
+        return "peer";
+    }
+
+    @Override
+    public String description() throws IOException, InterruptedException {
+        boolean isInHome = !program.contains(File.pathSeparator)
+                && Path.of(program).toAbsolutePath().startsWith(home);
+        boolean isCheckout = isInHome && Files.exists(home.resolve(".git"));
+        return isCheckout || equals(ours()) ? MachineFacts.commit(home) : program;
+    }
+
+    @Override
+    public String prepare(Path folder, Layout layout, int id, Map<String, String> settings, CoreSplit cores)
+            throws IOException {
+        Map<String, String> all = new LinkedHashMap<>();
+        all.put("listeners", layout.listeners(id));
+        all.put("http.port", "0");
+        all.put("log.dirs", "data");
+        if (layout.isCluster()) {
+            all.put("node.id", Integer.toString(id));
+            all.put("cluster.listener", Layout.HOST + ":" + layout.peerPort(id));
+            all.put("cluster.advertised.host", layout.peerHost());
+            all.put("cluster.secret", SECRET);
+            all.put(
+                    "controller.quorum.bootstrap.servers",
+                    layout.join(peer -> layout.peerHost() + ":" + layout.peerPort(peer)));
+        }
+        all.putAll(settings);
+        List<String> command = new ArrayList<>(cores.prefix());
+        command.addAll(launcher());
+        command.add("start");
+        all.forEach((key, value) -> command.addAll(List.of("-o", key + "=" + value)));
+        return StartScript.of(folder, "", command);
+    }
+
+    /**
+     * Returns the java command without the program's arguments. It bypasses {@code bin/tailrace}, which would build a
+     * class archive during the measurement.
+     */
+    private List<String> launcher() throws IOException {
+        List<String> command = new ArrayList<>(List.of("env"));
+        Path script = home.resolve("bin/tailrace");
+        if (Files.isRegularFile(script)) {
+            MALLOC_SETTING
+                    .matcher(Files.readString(script))
+                    .results()
+                    .forEach(setting -> command.add(setting.group(1) + "=" + setting.group(2)));
+        }
+        command.add(java());
+        if (hasFlags(home)) {
+            command.add("@" + home.resolve("bin/jvm/common"));
+            command.add("@" + home.resolve("bin/jvm/broker"));
+        }
+        int java = Runtime.version().feature();
+        if (java >= 22) {
+            command.addAll(List.of("-XX:TrimNativeHeapInterval=10000", "-Xlog:trimnative=off"));
+        }
+        if (java >= 23) {
+            command.add("--sun-misc-unsafe-memory-access=allow");
+        }
+        if (java >= AOT_CACHE) {
+            command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining"));
+        }
+        if (program.endsWith(".jar") && !program.contains(File.pathSeparator)) {
+            command.addAll(archive(Path.of(program)));
+            command.addAll(List.of("-jar", program));
+        } else {
+            command.addAll(List.of("--enable-native-access=ALL-UNNAMED", "-cp", program, MAIN));
+        }
+        return command;
+    }
+
+    static String java() {
+        return Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    }
+
+    /**
+     * Returns the JVM flags that use the class-data archive which {@code bin/tailrace} has built. Returns none if there
+     * is no archive for this Java version and this jar.
+     */
+    private static List<String> archive(Path jar) throws IOException {
+        boolean isAot = Runtime.version().feature() >= AOT_CACHE;
+        Path archive = jar.resolveSibling(
+                "tailrace-" + System.getProperty("java.runtime.version") + (isAot ? ".aot" : ".jsa"));
+        if (!Files.exists(archive) || !Files.getLastModifiedTime(archive).equals(Files.getLastModifiedTime(jar))) {
+            return List.of();
+        }
+        return isAot
+                ? List.of("-XX:AOTCache=" + archive, "-Xlog:aot*=off")
+                : List.of("-XX:SharedArchiveFile=" + archive, "-Xlog:cds*=off");
+    }
+}

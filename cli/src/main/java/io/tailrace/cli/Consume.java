@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cli;
+
+import io.tailrace.cli.parser.CommandSpec;
+import io.tailrace.cli.parser.Invocation;
+import io.tailrace.cli.parser.Option;
+import io.tailrace.cli.text.Moment;
+import io.tailrace.cli.wire.Cluster;
+import io.tailrace.cli.wire.CommandException;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+
+/** {@code tailrace consume}: prints records as they arrive. */
+final class Consume {
+
+    private static final long PAUSE_NS = 300_000_000;
+
+    private Consume() {}
+
+    static List<CommandSpec> specs() {
+        return List.of(new CommandSpec(
+                "consume",
+                "TOPIC",
+                "Prints the records of a topic, and waits for new ones.",
+                Consume::run,
+                Option.of(
+                                "-f --from",
+                                "WHERE",
+                                Moment.FORMS + ", an offset (42), or a count before the end (-100); default: earliest")
+                        .aliases("-o --offset"),
+                Option.of("-p --partition", "N", "only this partition"),
+                Option.of("-K --key-separator", "TEXT", "print keys too, followed by this separator; \\t is a tab"),
+                Option.of(
+                        "--format",
+                        "TEMPLATE",
+                        "print each record like this: " + RecordTemplate.FIELDS
+                                + "; -f takes a template too, as in kcat"),
+                Option.flag("-d --decode", "print keys and values that name a schema as JSON"),
+                Option.of("-g --group", "NAME", "read as a member of this group, from its committed offsets"),
+                Option.of("-n --count", "N", "stop after this many records").aliases("-c --num --max-messages"),
+                Option.flag("--from-beginning", "start at the first record (the default)"),
+                Option.flag("-e --end", "stop at the current end of the topic"),
+                Option.flag("--must-exist", "fail if the topic does not exist")));
+    }
+
+    private static int run(Invocation typed) {
+        Invocation call = withTemplates(typed);
+        Server server = Server.of(call);
+        RecordPrinter printer = new RecordPrinter(call, new RecordDecoder(call, server));
+        Map<String, String> properties = new HashMap<>(server.properties());
+        String topic = call.word(0);
+        try (Cluster cluster = server.cluster()) {
+            if (call.has("--must-exist")) {
+                Topics.known(cluster, topic);
+            }
+            if (!call.has("--group")) {
+                read(call, cluster, printer);
+                return 0;
+            }
+            // Wait for the topic before joining the group, because joining would auto-create it even if its name is
+            // mistyped.
+            if (partitions(call, cluster).isEmpty()) {
+                awaitTopic(call, cluster, printer);
+            }
+            warnAboutIgnoredOptions(call);
+            cluster.mechanism().ifPresent(mechanism -> properties.put("sasl.mechanism", mechanism));
+        }
+        if (printer.isOpen()) {
+            GroupReader.read(
+                    new Server(server.brokers(), properties),
+                    call.value("--group").orElseThrow(),
+                    topic,
+                    printer);
+        }
+        return 0;
+    }
+
+    /**
+     * Resolves the ambiguous option {@code -f}. A value with a percent sign means {@code --format}, as in kcat; any
+     * other value means {@code --from}.
+     */
+    private static Invocation withTemplates(Invocation call) {
+        Map<String, List<String>> options = new HashMap<>(call.options());
+        options.remove("--from");
+        for (String value : call.all("--from")) {
+            options.put(value.contains("%") ? "--format" : "--from", List.of(value));
+        }
+        return new Invocation(
+                call.spec(), call.words(), options, call.environment(), call.in(), call.out(), call.err());
+    }
+
+    private static void read(Invocation call, Cluster cluster, RecordPrinter printer) {
+        String from = call.value("--from").orElse("earliest");
+        boolean toEnd = call.has("--end");
+        Offsets.isLatest(from); // called only to reject an invalid --from before waiting for the topic
+        while (printer.isOpen()) {
+            if (partitions(call, cluster).isEmpty()) {
+                if (toEnd) {
+                    call.err()
+                            .println("tailrace: "
+                                    + Topics.missing(cluster, call.word(0)).getMessage());
+                    return;
+                }
+                awaitTopic(call, cluster, printer);
+                // The topic was created while the command waited, so read it from the beginning.
+                from = Offsets.isNumber(from) ? from : "earliest";
+            }
+            print(call, new TopicReader(cluster, () -> partitions(call, cluster), from, toEnd), printer);
+            if (toEnd) {
+                return;
+            }
+        }
+    }
+
+    /** Returns the partitions to read, or an empty list if the topic does not exist. */
+    private static List<TopicPartition> partitions(Invocation call, Cluster cluster) {
+        String topic = call.word(0);
+        return Topics.exists(cluster, topic)
+                ? GroupChanges.partitions(
+                        cluster,
+                        List.of(call.value("--partition")
+                                .map(number -> topic + ":" + number)
+                                .orElse(topic)))
+                : List.of();
+    }
+
+    /** Waits until the topic exists or the output is closed. */
+    private static void awaitTopic(Invocation call, Cluster cluster, RecordPrinter printer) {
+        String topic = call.word(0);
+        String similar = Topics.similar(cluster, topic);
+        call.err()
+                .println("tailrace: there is no topic " + topic + " yet" + (similar.isEmpty() ? "." : similar)
+                        + " Waiting until it is created.");
+        Outage outage = new Outage();
+        outage.answered();
+        boolean exists = false;
+        while (!exists && printer.isOpen()) {
+            LockSupport.parkNanos(PAUSE_NS);
+            printer.flush();
+            try {
+                exists = Topics.exists(cluster, topic);
+                outage.answered();
+            } catch (CommandException error) {
+                outage.pause(error);
+            }
+        }
+    }
+
+    private static void warnAboutIgnoredOptions(Invocation call) {
+        List<String> unused =
+                Stream.of("--from", "--partition", "--end").filter(call::has).toList();
+        if (!unused.isEmpty()) {
+            call.err()
+                    .println("A group continues from its committed offsets: " + String.join(", ", unused)
+                            + " is ignored. To move the offsets, use tailrace groups reset.");
+        }
+    }
+
+    private static void print(Invocation call, TopicReader reader, RecordPrinter printer) {
+        String reported = "";
+        while (printer.isOpen()) {
+            List<ConsumerRecord<byte[], byte[]>> records = reader.read();
+            if (records == null) {
+                return;
+            }
+            for (Iterator<ConsumerRecord<byte[], byte[]>> each = records.iterator();
+                    each.hasNext() && printer.isOpen(); ) {
+                printer.print(each.next());
+            }
+            printer.flush();
+            String withoutLeader = reader.withoutLeader();
+            if (!withoutLeader.equals(reported) && !withoutLeader.isEmpty()) {
+                call.err().println(withoutLeader + "; their records follow when a node can lead them");
+            }
+            reported = withoutLeader;
+        }
+    }
+}

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cli.file;
+
+import io.tailrace.cli.wire.CommandException;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PushbackReader;
+import java.io.Reader;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Detects the format of a file, and supplies its characters to the parser of that format. */
+final class FileRows {
+
+    /** The format, separator and header are detected from this many characters. */
+    private static final int HEAD_CHARS = 64 << 10;
+
+    private static final Pattern JSON = Pattern.compile("[ \t\r\n]*(\\[[ \t\r\n]*)?\\{[ \t\r\n]*\"");
+    private static final Pattern LIST = Pattern.compile("[ \t\r\n]*\\[[ \t\r\n]*\\{");
+    private static final Pattern AFTER_LIST = Pattern.compile("][ \t]*[\r\n][ \t\r\n]*[\\[{]");
+    private static final Pattern HEADER = Pattern.compile("(?i)(^|[,;|\t]) *\"?(key|value)\"? *($|[,;|\t])");
+    private static final Pattern SEPARATOR = Pattern.compile("[,;|\t]");
+
+    private final Reader reader;
+    private final Charset encoding;
+    private final char[] buffer = new char[HEAD_CHARS];
+    private int at;
+    private int end;
+    private long line = 1;
+    private int before;
+
+    private FileRows(Reader reader, Charset encoding) {
+        this.reader = reader;
+        this.encoding = encoding;
+    }
+
+    /** @param notes receives what was assumed about the file */
+    static Row.Source of(RecordReader.Input file, String fileName, RecordReader.Options options, Set<String> notes)
+            throws IOException {
+        FileRows text = decode(file, Encodings.of(file, options.encoding(), notes));
+        text.fill();
+        String head = new String(text.buffer, 0, text.end);
+        String name = fileName.toLowerCase(Locale.ROOT);
+        boolean isTable = options.headerLine() != null || options.separator() != null;
+        String format = options.format() != null ? options.format() : isTable ? "csv" : format(name, head, notes);
+        return switch (format) {
+            case "csv" -> new TableRows(text::read, head, text.end == HEAD_CHARS, options, notes);
+            case "json" -> new JsonRows(text::read, !name.matches("(?s).*\\.(jsonl|ndjson)") || isOneList(head));
+            default -> text::nextLine;
+        };
+    }
+
+    /** Returns true for a single list of objects, which some programs save as JSON lines. */
+    private static boolean isOneList(String head) {
+        return LIST.matcher(head).lookingAt() && !AFTER_LIST.matcher(head).find();
+    }
+
+    private static String format(String name, String head, Set<String> notes) {
+        return switch (name.substring(Math.max(0, name.lastIndexOf('.')))) {
+            case ".csv", ".tsv" -> "csv";
+            case ".json", ".jsonl", ".ndjson" -> "json";
+            case ".log" -> "lines";
+            default -> JSON.matcher(head).lookingAt() ? "json" : tableOrLines(head, notes);
+        };
+    }
+
+    private static String tableOrLines(String head, Set<String> notes) {
+        boolean isTable = isTable(head);
+        notes.add(
+                "The file is read as " + (isTable ? "a table" : "lines of text") + ". To change that, set the format.");
+        return isTable ? "csv" : "lines";
+    }
+
+    /** Prose has commas too, so only tabs or a header with "key" or "value" make a table. */
+    private static boolean isTable(String head) {
+        List<String> lines =
+                Pattern.compile("[\r\n]+").splitAsStream(head).limit(10).toList();
+        return TableRows.DECLARED.matcher(head).lookingAt()
+                || lines.stream().filter(it -> it.indexOf('\t') > 0).count() > 1
+                || lines.stream()
+                        .anyMatch(it -> SEPARATOR.matcher(it).find()
+                                && HEADER.matcher(it).find());
+    }
+
+    /** Opens the file behind its byte order mark. */
+    private static FileRows decode(RecordReader.Input file, Charset encoding) throws IOException {
+        PushbackReader in = new PushbackReader(new InputStreamReader(file.open(), encoding.newDecoder()));
+        FileRows text = new FileRows(in, encoding);
+        try {
+            int first = in.read();
+            if (first >= 0 && first != '\ufeff') {
+                in.unread(first);
+            }
+        } catch (CharacterCodingException invalid) {
+            throw text.notText(invalid);
+        }
+        return text;
+    }
+
+    private void fill() throws IOException {
+        at = 0;
+        end = 0;
+        try {
+            int read = 0;
+            while (read >= 0 && end < buffer.length) {
+                read = reader.read(buffer, end, buffer.length - end);
+                end += Math.max(0, read);
+            }
+        } catch (CharacterCodingException invalid) {
+            throw notText(invalid);
+        }
+        if (new String(buffer, 0, end).indexOf(0) >= 0) {
+            throw notText(null);
+        }
+    }
+
+    private CommandException notText(@Nullable Throwable cause) {
+        return new CommandException(
+                "the file is not text in " + encoding.name().toLowerCase(Locale.ROOT)
+                        + "; save it as UTF-8, or set the encoding to one such as windows-1252",
+                cause);
+    }
+
+    interface Chars {
+        /** Returns the next character, or -1 at the end. */
+        int read() throws IOException;
+    }
+
+    private int read() throws IOException {
+        if (at == end) {
+            fill();
+        }
+        return at == end ? -1 : buffer[at++];
+    }
+
+    /** Returns true for CR and for LF, except the LF of a CRLF. */
+    static boolean endsLine(int c, int before) {
+        return c == '\r' || c == '\n' && before != '\r';
+    }
+
+    /** Returns the next line that is not blank. */
+    private @Nullable Row nextLine() throws IOException {
+        StringBuilder text = new StringBuilder();
+        while (true) {
+            int c = read();
+            long start = line;
+            line += endsLine(c, before) ? 1 : 0;
+            before = c;
+            if (c >= 0 && c != '\r' && c != '\n') {
+                if (text.append((char) c).length() > Row.MAX_CHARS) {
+                    throw Row.invalid(line, "is too long");
+                }
+            } else if (text.chars().anyMatch(it -> it != ' ' && it != '\t')) {
+                return new Row(start, List.of(), List.of(), text.toString());
+            } else if (c < 0) {
+                return null;
+            } else {
+                text.setLength(0);
+            }
+        }
+    }
+}

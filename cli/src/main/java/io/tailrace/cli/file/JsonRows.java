@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cli.file;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Reads JSON values that each end a line, or the items of lists. */
+final class JsonRows implements Row.Source {
+
+    private final FileRows.Chars in;
+    private final boolean opensLists;
+    private long line = 1;
+    private int before;
+
+    /** The line in which the open outermost list begins; 0 outside of one. */
+    private long listLine;
+
+    /** @param opensLists whether each item of an outermost list is a row, rather than the list */
+    JsonRows(FileRows.Chars in, boolean opensLists) {
+        this.in = in;
+        this.opensLists = opensLists;
+    }
+
+    @Override
+    public @Nullable Row next() throws IOException {
+        StringBuilder text = new StringBuilder();
+        long start = line;
+        int depth = 0;
+        boolean inString = false;
+        boolean escaped = false;
+        for (int c = in.read(); c >= 0; c = in.read()) {
+            start = text.isEmpty() ? line : start;
+            line += FileRows.endsLine(c, before) ? 1 : 0;
+            before = c;
+            boolean isBreak = c == '\n' || c == '\r';
+            if (inString ? isBreak : depth <= 0 && (listLine > 0 ? c == ',' || c == ']' : isBreak)) {
+                listLine = c == ']' ? 0 : listLine;
+                if (!text.isEmpty()) {
+                    return row(text.toString(), start);
+                }
+            } else if (text.isEmpty() && c == '[' && opensLists && listLine == 0) {
+                listLine = line;
+            } else if (!text.isEmpty() || " \t\r\n\ufeff".indexOf(c) < 0) {
+                if (text.append((char) c).length() > Row.MAX_CHARS) {
+                    throw Row.invalid(start, "is too long");
+                }
+                inString ^= c == '"' && !escaped;
+                depth += inString ? 0 : JsonText.nesting(c);
+                escaped = inString && !escaped && c == '\\';
+            }
+        }
+        if (text.isEmpty() && listLine > 0) {
+            throw Row.invalid(listLine, "opens a list that is not closed");
+        }
+        return text.isEmpty() ? null : row(text.toString(), start);
+    }
+
+    private static Row row(String written, long line) throws IOException {
+        String problem = JsonText.problem(written);
+        if (problem != null) {
+            throw Row.invalid(line, "begins a value that is not JSON: " + problem);
+        }
+        // Without its layout, a value is the same however the file was indented.
+        String text = JsonText.compact(written);
+        List<String> fields = text.startsWith("{") ? JsonText.children(text) : List.of();
+        List<String> names = new ArrayList<>();
+        List<@Nullable String> cells = new ArrayList<>();
+        for (int i = 0; i < fields.size(); i += 2) {
+            names.add(JsonText.unquote(fields.get(i)));
+            cells.add(fields.get(i + 1));
+        }
+        return new Row(line, names, cells, text);
+    }
+}

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cli.file;
+
+import io.tailrace.cli.wire.CommandException;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A row of a table, a JSON value, or a line of text.
+ *
+ * @param line where it begins, as an editor counts
+ * @param names its columns or fields
+ * @param cells the text of each cell, or the JSON of each field
+ * @param text the whole row; null in a table
+ */
+record Row(long line, List<String> names, List<@Nullable String> cells, @Nullable String text) {
+
+    /** The maximum length of a row. It is larger than any record that brokers accept. */
+    static final int MAX_CHARS = 64 << 20;
+
+    interface Source {
+        /** Returns the next row, or null at the end. */
+        @Nullable
+        Row next() throws IOException;
+    }
+
+    static CommandException invalid(long line, String problem) {
+        return new CommandException("line " + line + " " + problem);
+    }
+
+    /** Finds a column by its exact name, or else in any case. Returns -1 if there is none. */
+    int indexOf(String name) {
+        int exact = names.indexOf(name);
+        for (int i = 0; exact < 0 && i < names.size(); i++) {
+            if (names.get(i).equalsIgnoreCase(name)) {
+                return i;
+            }
+        }
+        return exact;
+    }
+
+    /** Returns a cell. A missing one is an error, because a null value would delete its key. */
+    @Nullable
+    String cell(String name) {
+        int index = indexOf(name);
+        if (index < 0 || index >= cells.size()) {
+            String others = String.join(", ", names.subList(0, Math.min(20, cells.size())));
+            throw invalid(line, "has no column \"" + name + "\"; it has " + (others.isEmpty() ? "none" : others));
+        }
+        return cells.get(index);
+    }
+}

@@ -1,6 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/** Parses and formats text for users: dates, sizes, lines, tables and JSON. */
-@NullMarked
-package io.tailrace.client.cli.text;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.admin;
+
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.gateway.kafka.AdminException;
+import io.tailrace.gateway.kafka.KafkaApis;
+import io.tailrace.protocol.TieringReport;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+
+/** The admin route that reports the state of tiered storage on all nodes. */
+record TieringRoutes(int nodeId, MetadataView metadata, KafkaApis apis) {
+    private static final short VERSION = 4;
+
+    /** Collects the state of all nodes. If this node has no remote store, the other nodes are not queried. */
+    Future<JsonObject> status(AdminCall call) {
+        return ask(nodeId, call).compose(own -> {
+            AdminException.check(own.errorCode(), own.errorMessage());
+            Map<Integer, Future<DescribeConfigsResponseData.DescribeConfigsResult>> others = new TreeMap<>();
+            metadata.image().brokers().forEach((node, broker) -> {
+                if (node != nodeId && !own.configs().isEmpty()) {
+                    others.put(node, broker.fenced() ? Future.failedFuture("it is down") : ask(node, call));
+                }
+            });
+            return Future.join(List.copyOf(others.values())).transform(asked -> {
+                TieringReport report = new TieringReport();
+                report.add(nodeId, own);
+                others.forEach((node, result) -> {
+                    if (result.succeeded()) {
+                        report.add(node, result.result());
+                    } else {
+                        report.addSilent(node);
+                    }
+                });
+                return Future.succeededFuture(new JsonObject()
+                        .put("place", report.place())
+                        .put("bytes", report.totals().remoteBytes())
+                        .put("lagBytes", report.totals().lagBytes())
+                        .put("problems", new JsonArray(report.problems())));
+            });
+        });
+    }
+
+    private Future<DescribeConfigsResponseData.DescribeConfigsResult> ask(int node, AdminCall call) {
+        return apis.askNode(node, call.visitor(), VERSION, TieringReport.request())
+                .map(response ->
+                        ((DescribeConfigsResponseData) response).results().getFirst());
+    }
+}

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.login;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tailrace.gateway.access.Access;
+import io.tailrace.gateway.access.Grant;
+import io.tailrace.gateway.access.Token;
+import io.tailrace.gateway.wire.BadFrameException;
+import io.tailrace.gateway.wire.ClientFrames;
+import io.tailrace.gateway.wire.JsonFields;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.util.Base64;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * A {@link Token} as a JSON Web Token (RFC 7519) with HS256. The key derives from the issuer's stored credential, so every node has it
+ * without configuration, and a backend that has fetched it can sign with any JWT library.
+ */
+public final class Jwt {
+
+    private static final String ALGORITHM = "HS256";
+    private static final String MAC = "HmacSHA256";
+    private static final String HEADER = encode(JsonObject.of("alg", ALGORITHM, "typ", "JWT"));
+
+    /**
+     * The text that is signed with a user's credential to derive the user's JWT key. It is not valid Base64, so it can
+     * never be the payload of a token in the original format, whose signature would then reveal the key.
+     */
+    private static final byte[] KEY_LABEL = "key for JSON Web Tokens".getBytes(US_ASCII);
+
+    /**
+     * How far a token's issue time may lie in the future, to allow for clock skew. It is short, because a revocation
+     * affects only tokens that were issued before it.
+     */
+    private static final long MAX_SKEW_MS = 5_000;
+
+    private Jwt() {}
+
+    /**
+     * Returns the key with which a user's JWTs are signed; its UTF-8 bytes are the HMAC key. Empty if not all nodes
+     * have the user's credential.
+     */
+    public static Optional<String> key(String user, Access access) {
+        // Derive the key with another HMAC, because the signature is empty on a node without authentication, and an
+        // HMAC key must not be empty.
+        return access.sign(user, KEY_LABEL).map(seal -> encode(mac(KEY_LABEL, seal)));
+    }
+
+    /**
+     * Returns true if the text is a JWT with the algorithm HS256. That excludes the tokens of identity providers, which
+     * sign with asymmetric keys.
+     */
+    public static boolean isOne(String text) {
+        String[] parts = text.split("\\.", -1);
+        try {
+            return parts.length == 3 && ALGORITHM.equals(decode(parts[0]).any("alg"));
+        } catch (BadFrameException garbled) {
+            return false;
+        }
+    }
+
+    public static Optional<String> sign(Token token, Access access) {
+        JsonObject claims = JsonObject.of(
+                        "iss", token.maker(), "iat", token.issuedMs() / 1000.0, "exp", token.untilMs() / 1000.0)
+                .put(Token.KNOWN_REVOCATION, token.knownRevocationMs())
+                .put(
+                        "grants",
+                        new JsonArray(token.grants().stream().map(Jwt::json).toList()));
+        if (!token.name().isEmpty()) {
+            claims.put("sub", token.name()).put("rate", token.rate());
+        }
+        if (!token.data().equals(Token.NO_DATA)) {
+            claims.put("data", new JsonObject(token.data()));
+        }
+        String signed = HEADER + "." + encode(claims);
+        return signature(signed, token.maker(), access).map(signature -> signed + "." + signature);
+    }
+
+    private static JsonObject json(Grant grant) {
+        String access = grant.appends() ? "append" : !grant.writes() ? "read" : grant.reads() ? "all" : "write";
+        JsonObject json = JsonObject.of("topic", grant.topic(), "access", access);
+        if (grant.keys() != null) {
+            JsonArray keys = new JsonArray();
+            Grant.texts(grant.keys().keys())
+                    .forEach(key -> keys.add(key.endsWith("*") ? JsonObject.of("key", key) : key));
+            Grant.texts(grant.keys().beginnings()).forEach(prefix -> keys.add(prefix + "*"));
+            json.put("keys", keys);
+        }
+        if (!grant.groups().isEmpty()) {
+            // Older releases reject a grant with this field, instead of allowing all groups.
+            json.put("groups", new JsonArray(grant.groups()));
+        }
+        return json;
+    }
+
+    /**
+     * Verifies and parses a text for which {@link #isOne} is true. It does not check the expiry time.
+     *
+     * @return empty if the signature is wrong
+     * @throws BadFrameException if a claim is invalid
+     */
+    public static Optional<Token> open(String text, Access access, long nowMs) {
+        int dot = text.lastIndexOf('.');
+        JsonFields claims = decode(text.substring(text.indexOf('.') + 1, dot));
+        String issuer = claims.text("iss");
+        byte[] given = text.substring(dot + 1).getBytes(US_ASCII);
+        return signature(text.substring(0, dot), issuer, access)
+                .filter(right -> MessageDigest.isEqual(right.getBytes(US_ASCII), given))
+                .map(right -> token(issuer, claims, nowMs));
+    }
+
+    private static Token token(String issuer, JsonFields claims, long nowMs) {
+        long issuedMs = timeMs(claims, "iat");
+        long untilMs = timeMs(claims, "exp");
+        if (Math.max(issuedMs, claims.has("nbf") ? timeMs(claims, "nbf") : 0) > nowMs + MAX_SKEW_MS) {
+            throw new BadFrameException(
+                    "\"iat\" or \"nbf\" is in the future; they count seconds, and the clocks must agree");
+        }
+        if (untilMs - issuedMs > TimeUnit.SECONDS.toMillis(Token.MAX_SECONDS)) {
+            throw new BadFrameException("\"exp\" may be at most " + Token.MAX_SECONDS + " seconds after \"iat\"");
+        }
+        Object subject = claims.any("sub");
+        String name = subject == null
+                ? ""
+                : ClientFrames.name(JsonFields.isNumber(subject) ? subject.toString() : claims.text("sub"));
+        return new Token(
+                issuer,
+                issuer,
+                name,
+                Math.min(issuedMs, nowMs),
+                untilMs,
+                TokenRequest.grants(claims),
+                TokenRequest.data(claims),
+                TokenRequest.rate(claims, name),
+                claims.any(Token.KNOWN_REVOCATION) instanceof Number known ? known.longValue() : Token.UNKNOWN);
+    }
+
+    private static long timeMs(JsonFields claims, String name) {
+        if (claims.any(name) instanceof Number seconds && seconds.doubleValue() >= 0) {
+            return Math.round(seconds.doubleValue() * 1000);
+        }
+        throw new BadFrameException("\"" + name + "\" must be a time in seconds since 1970");
+    }
+
+    private static Optional<String> signature(String signed, String issuer, Access access) {
+        return key(issuer, access).map(key -> encode(mac(key.getBytes(UTF_8), signed.getBytes(UTF_8))));
+    }
+
+    private static byte[] mac(byte[] key, byte[] text) {
+        try {
+            Mac mac = Mac.getInstance(MAC);
+            mac.init(new SecretKeySpec(key, MAC));
+            return mac.doFinal(text);
+        } catch (GeneralSecurityException missing) {
+            throw new IllegalStateException("every JVM has " + MAC, missing);
+        }
+    }
+
+    private static String encode(JsonObject json) {
+        return encode(json.toBuffer().getBytes());
+    }
+
+    private static String encode(byte[] bytes) {
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
+    }
+
+    private static JsonFields decode(String part) {
+        try {
+            String json = new String(Base64.getUrlDecoder().decode(part), UTF_8);
+            return JsonFields.parse(json.stripLeading().startsWith("{") ? json : "");
+        } catch (IllegalArgumentException notBase64) {
+            throw new BadFrameException("a part of it is not Base64");
+        }
+    }
+}

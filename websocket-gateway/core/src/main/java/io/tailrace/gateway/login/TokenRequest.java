@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.login;
+
+import io.tailrace.gateway.access.Grant;
+import io.tailrace.gateway.access.Token;
+import io.tailrace.gateway.session.KeyScope;
+import io.tailrace.gateway.wire.BadFrameException;
+import io.tailrace.gateway.wire.ClientFrames;
+import io.tailrace.gateway.wire.JsonFields;
+import io.tailrace.gateway.wire.PresenceJson;
+import io.vertx.core.json.JsonObject;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * A request for a token, or the claims of one that a backend has signed.
+ *
+ * @param user the user whose ACLs apply; empty for the caller
+ * @param name the end user; empty for none
+ * @param data a JSON object that other subscribers see in presence lists
+ * @param rate see {@link Token#rate}
+ */
+public record TokenRequest(
+        Optional<String> user, String name, List<Grant> grants, long seconds, String data, int rate) {
+
+    private static final long DEFAULT_SECONDS = 3_600;
+    private static final int DEFAULT_RATE = 100;
+    private static final int MAX_RATE = 1_000_000;
+
+    /** The maximum total length of a token's topic names, because the token must fit into a header. */
+    private static final int MAX_TOPIC_CHARACTERS = 2_000;
+
+    private static final int MAX_KEY_BYTES = 8_000;
+
+    private static final Set<String> FIELDS =
+            Set.of("user", "name", "grants", "topics", "access", "seconds", "keys", "groups", "data", "rate");
+    private static final Set<String> GRANT_FIELDS = Set.of("topic", "access", "keys", "groups");
+
+    /** Parses the body of a token request. */
+    public static TokenRequest parse(String text) {
+        JsonFields fields = JsonFields.parse(text.isBlank() ? "{}" : text).only(FIELDS);
+        long seconds = fields.number("seconds", DEFAULT_SECONDS);
+        if (seconds < 1 || seconds > Token.MAX_SECONDS) {
+            throw new BadFrameException("\"seconds\" must be from 1 to " + Token.MAX_SECONDS);
+        }
+        if (fields.has("user") && (fields.has("name") || fields.has("grants"))) {
+            throw new BadFrameException(
+                    "\"user\" does not go with \"name\" or \"grants\"; name an end user by \"name\"");
+        }
+        if (fields.has("user") && "append".equals(fields.any("access"))) {
+            throw new BadFrameException(
+                    "\"user\" does not go with the access \"append\"; name an end user by \"name\"");
+        }
+        // Not checked in the claims of a JWT, where "groups" often has another meaning.
+        if (fields.has("grants") && fields.has("groups")) {
+            throw new BadFrameException("with \"grants\", each grant has its own \"groups\"");
+        }
+        String name = fields.has("name") ? ClientFrames.name(fields.text("name")) : "";
+        return new TokenRequest(
+                fields.has("user") ? Optional.of(fields.text("user")) : Optional.empty(),
+                name,
+                fields.has("grants") ? grants(fields) : grants(topics(fields), fields),
+                seconds,
+                data(fields),
+                rate(fields, name));
+    }
+
+    /** Parses the body of a request to revoke tokens, and returns the name of the end user whose tokens are revoked. */
+    public static String revoked(String text) {
+        return ClientFrames.name(JsonFields.parse(text).only(Set.of("name")).text("name"));
+    }
+
+    static String data(JsonFields fields) {
+        return fields.has("data") ? PresenceJson.of(fields) : PresenceJson.NONE;
+    }
+
+    static int rate(JsonFields fields, String name) {
+        long rate = fields.number("rate", name.isEmpty() ? 0 : DEFAULT_RATE);
+        if (fields.has("rate") && (name.isEmpty() || rate < 1 || rate > MAX_RATE)) {
+            throw new BadFrameException("\"rate\" needs an end user, and must be from 1 to " + MAX_RATE);
+        }
+        return (int) rate;
+    }
+
+    static List<Grant> grants(JsonFields fields) {
+        if (fields.has("grants") && Stream.of("topics", "access", "keys").anyMatch(fields::has)) {
+            throw new BadFrameException("with \"grants\", each grant has its own \"topic\", \"access\" and \"keys\"");
+        }
+        List<Grant> grants = new ArrayList<>();
+        for (Object entry : fields.list("grants")) {
+            if (!(entry instanceof JsonObject object)) {
+                throw new BadFrameException("a grant must be an object like {\"topic\":\"news\",\"access\":\"read\"}");
+            }
+            JsonFields grant = new JsonFields(object).only(GRANT_FIELDS);
+            grants.addAll(grants(List.of(name("topics", grant.text("topic"))), grant));
+        }
+        if (grants.isEmpty()) {
+            throw new BadFrameException("\"grants\" must have at least one grant");
+        }
+        return grants;
+    }
+
+    private static List<Grant> grants(List<String> topics, JsonFields fields) {
+        String access = fields.has("access") ? fields.text("access") : "all";
+        if (!Set.of("read", "write", "append", "all").contains(access)) {
+            throw new BadFrameException("\"access\" must be \"read\", \"write\", \"append\" or \"all\"");
+        }
+        List<String> groups =
+                fields.list("groups").stream().map(it -> name("groups", it)).toList();
+        if (!groups.isEmpty() && fields.has("keys")) {
+            throw new BadFrameException(
+                    "\"groups\" does not go with \"keys\": members of a group get the records of all keys");
+        }
+        if (!groups.isEmpty() && (access.equals("write") || access.equals("append"))) {
+            throw new BadFrameException("\"groups\" needs the access \"read\" or \"all\"");
+        }
+        List<Grant> grants = Grant.ofEach(
+                topics,
+                !access.equals("write"),
+                !access.equals("read"),
+                fields.has("keys") ? keys(fields.list("keys")) : null,
+                groups);
+        return access.equals("append")
+                ? grants.stream().map(Grant::onlyAppending).toList()
+                : grants;
+    }
+
+    private static List<String> topics(JsonFields fields) {
+        List<String> topics =
+                fields.list("topics").stream().map(it -> name("topics", it)).toList();
+        if (fields.has("topics") && topics.isEmpty()) {
+            throw new BadFrameException("\"topics\" must name some; a token with \"keys\":[] opens no record");
+        }
+        if (topics.stream().mapToInt(String::length).sum() > MAX_TOPIC_CHARACTERS) {
+            throw new BadFrameException("\"topics\" are too long for a token; end names with * to stand for many");
+        }
+        return topics;
+    }
+
+    /**
+     * Parses the record keys that a token allows. A string is an exact key, or a prefix if it ends with an asterisk. An
+     * object such as {@code {"key": "a*"}} is always an exact key, for keys that really end with an asterisk. An
+     * empty list allows no key.
+     */
+    private static KeyScope keys(List<?> entries) {
+        Set<String> whole = new LinkedHashSet<>();
+        Set<String> begun = new LinkedHashSet<>();
+        for (Object one : entries) {
+            if (one instanceof String text && text.endsWith("*")) {
+                begun.add(text.substring(0, text.length() - 1));
+            } else {
+                whole.add(
+                        one instanceof JsonObject object
+                                ? new JsonFields(object).only(Set.of("key")).text("key")
+                                : key(one));
+            }
+        }
+        if (Stream.concat(whole.stream(), begun.stream())
+                        .mapToInt(text -> text.getBytes(StandardCharsets.UTF_8).length)
+                        .sum()
+                > MAX_KEY_BYTES) {
+            throw new BadFrameException("\"keys\" are too long for a token; end them with * to stand for many");
+        }
+        return KeyScope.of(whole, begun);
+    }
+
+    private static String key(Object one) {
+        if (one instanceof String text) {
+            return text;
+        }
+        throw new BadFrameException("\"keys\" must be a list of texts, or of objects like {\"key\": \"mira\"}");
+    }
+
+    private static String name(String field, Object name) {
+        if (name instanceof String text && !text.isEmpty()) {
+            return text;
+        }
+        throw new BadFrameException("\"" + field + "\" must be a list of names");
+    }
+}

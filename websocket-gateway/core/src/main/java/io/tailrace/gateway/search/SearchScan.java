@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.search;
+
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.bus.Read.AbortedTransaction;
+import io.tailrace.gateway.decoding.Decoded;
+import io.tailrace.gateway.decoding.TopicSchemas;
+import io.tailrace.gateway.session.Filter;
+import io.tailrace.gateway.session.Position;
+import io.tailrace.gateway.wire.BatchScan;
+import io.tailrace.gateway.wire.ChunkWriter;
+import io.tailrace.gateway.wire.Encoding;
+import io.tailrace.gateway.wire.Range;
+import io.tailrace.gateway.wire.Utf8;
+import io.tailrace.gateway.wire.View;
+import io.vertx.core.buffer.Buffer;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Objects;
+import org.apache.kafka.common.record.internal.Record;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Scans stored batches for the records that match a search. Instances are immutable; {@link #run} decompresses records,
+ * so it must run on a worker thread.
+ */
+public final class SearchScan {
+
+    /** The largest record that a scan decompresses. */
+    public static final int MAX_RECORD_BYTES = BatchScan.MAX_RECORD_BYTES;
+
+    private final View view;
+
+    /**
+     * The filter for records with binary values that the client decodes itself. It lacks the field tests, which the
+     * server cannot apply to such values. Null if the client decodes no values.
+     */
+    private final @Nullable View undecoded;
+
+    private final @Nullable TextTest text;
+    private final int preview;
+
+    /** Whether each match is encoded as a chunk for a subscriber; otherwise it is encoded as a JSON object. */
+    private final boolean chunks;
+
+    /** Creates a scan for a subscriber, with that subscriber's filter and encoding. */
+    public SearchScan(View view) {
+        this.view = view;
+        this.undecoded = null;
+        this.text = null;
+        this.preview = SearchRequest.WHOLE;
+        this.chunks = !view.showsBatches();
+    }
+
+    /**
+     * Creates a scan that does not decode records with schemas.
+     *
+     * @param text a text to find anywhere in a record, or a regular expression between slashes; null to match all
+     * @param preview longer keys and values are cut to this many bytes
+     * @param binary whether values that are not text skip the text and field tests, so that the client can decode and
+     *     test them
+     */
+    public SearchScan(Filter filter, @Nullable String text, int preview, boolean binary) {
+        this(filter, text, preview, binary, null);
+    }
+
+    /**
+     * Creates a scan that returns its matches as JSON objects.
+     *
+     * @param schemas the schemas with which records are decoded before they are tested; null to test them as they are
+     *     stored
+     */
+    public SearchScan(
+            Filter filter, @Nullable String text, int preview, boolean binary, @Nullable TopicSchemas schemas) {
+        this.view = new View(Encoding.EVENTS, filter).decodedBy(schemas);
+        this.undecoded = binary ? new View(Encoding.EVENTS, filter.withoutFields()) : null;
+        this.text = TextTest.of(text);
+        this.preview = preview;
+        this.chunks = false;
+    }
+
+    /**
+     * The range to search.
+     *
+     * @param until the first offset that is not searched
+     * @param roomBytes the total size of JSON to produce; further matches are returned without their JSON
+     * @param hits the only offsets that can match; null if any can. The set must not change during the scan
+     */
+    public record Part(
+            PartitionKey partition, Position from, long until, long roomBytes, @Nullable NavigableSet<Long> hits) {}
+
+    /**
+     * The result of scanning some batches.
+     *
+     * @param next where to continue
+     * @param bytes the decompressed size of the scanned records
+     * @param foundBytes the size of the matches as JSON, estimated for those without it
+     * @param firstMs the timestamp of the first scanned record; {@link Range#UNKNOWN} if there was none
+     */
+    public record Seen(
+            List<Match> matches, Position next, long records, long bytes, long foundBytes, long firstMs, long lastMs) {}
+
+    public Seen run(Part part, List<AbortedTransaction> aborted, ByteBuffer batches) {
+        BatchScan scan = new BatchScan(part.from(), aborted);
+        Tally tally = new Tally(part);
+        scan.run(batches, tally);
+        return new Seen(
+                tally.matches,
+                scan.position(),
+                tally.records,
+                tally.bytes,
+                tally.foundBytes,
+                tally.firstMs,
+                tally.lastMs);
+    }
+
+    private boolean fits(Record record) {
+        return undecoded != null && isDecodedByClient(record.value()) && view.valueToTest(record) == null
+                ? undecoded.shows(record)
+                : view.shows(record) && (text == null || text.fits(record) || isInDecoded(text, record));
+    }
+
+    private boolean isInDecoded(TextTest test, Record record) {
+        Decoded decoded = view.decoded(record);
+        return decoded != null && (test.isIn(view.valueToTest(record)) || test.isIn(decoded.keyJson()));
+    }
+
+    /**
+     * Returns true if a binary value is passed to the client untested. A value that the preview would cut cannot be
+     * decoded there. It is still sent if the filter tests fields, so that the client can count the records that it
+     * could not test.
+     */
+    private boolean isDecodedByClient(@Nullable ByteBuffer value) {
+        return value != null
+                && (value.remaining() <= preview || !view.filter().fields().isEmpty())
+                && Utf8.isBinary(value);
+    }
+
+    private final class Tally implements BatchScan.Visitor {
+        private final List<Match> matches = new ArrayList<>();
+        private final Part part;
+        private long records;
+        private long bytes;
+        private long foundBytes;
+        private long firstMs = Range.UNKNOWN;
+        private long lastMs = Range.UNKNOWN;
+
+        Tally(Part part) {
+            this.part = part;
+        }
+
+        @Override
+        public long firstWanted(long offset) {
+            return part.hits() == null
+                    ? offset
+                    : Objects.requireNonNullElse(part.hits().ceiling(offset), Long.MAX_VALUE);
+        }
+
+        @Override
+        public boolean visit(Record record) {
+            if (record.offset() >= part.until()) {
+                return false;
+            }
+            records++;
+            bytes += record.sizeInBytes();
+            lastMs = Math.max(0, record.timestamp());
+            firstMs = records == 1 ? lastMs : firstMs;
+            if (fits(record)) {
+                Buffer json = foundBytes < part.roomBytes() ? encoded(record) : null;
+                foundBytes +=
+                        json == null ? Encoding.objectBytes(record, view.decoded(record), preview) : json.length();
+                matches.add(new Match(
+                        part.partition().partition(), record.offset(), lastMs, ChunkWriter.payload(record), json));
+            }
+            return true;
+        }
+
+        private Buffer encoded(Record record) {
+            if (!chunks) {
+                return Encoding.object(part.partition().partition(), record, view.decoded(record), preview);
+            }
+            ChunkWriter writer = new ChunkWriter(part.partition(), view, Position.at(record.offset()));
+            writer.add(record, ChunkWriter.payload(record));
+            return writer.take(Position.at(record.offset() + 1)).body();
+        }
+    }
+
+    public Filter filter() {
+        return view.filter();
+    }
+}

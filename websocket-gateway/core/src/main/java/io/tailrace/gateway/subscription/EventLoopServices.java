@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.subscription;
+
+import io.tailrace.gateway.kafka.KafkaApis;
+import io.tailrace.gateway.log.LogReads;
+import io.tailrace.gateway.log.LogSearch;
+import io.tailrace.gateway.log.Publisher;
+import io.tailrace.gateway.log.Tails;
+import io.vertx.core.Vertx;
+
+/** The services that the subscriptions and publishers of one event loop share. */
+public record EventLoopServices(
+        Vertx vertx,
+        LogReads reads,
+        LogSearch search,
+        Tails tails,
+        Publisher publisher,
+        Growth growth,
+        KafkaApis apis,
+        EndUsers users,
+        GatewayMetrics metrics) {}

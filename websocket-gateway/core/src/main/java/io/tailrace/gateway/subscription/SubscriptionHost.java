@@ -1,0 +1,392 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.subscription;
+
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.log.LogReads;
+import io.tailrace.gateway.log.TailMember;
+import io.tailrace.gateway.presence.Connection;
+import io.tailrace.gateway.session.Chunk;
+import io.tailrace.gateway.session.Credit;
+import io.tailrace.gateway.session.Filter;
+import io.tailrace.gateway.session.Pace;
+import io.tailrace.gateway.session.Position;
+import io.tailrace.gateway.session.ReadOutcome;
+import io.tailrace.gateway.session.StartPoint;
+import io.tailrace.gateway.session.SubscriptionEffect;
+import io.tailrace.gateway.session.SubscriptionEvent;
+import io.tailrace.gateway.session.SubscriptionMachine;
+import io.tailrace.gateway.wire.Older;
+import io.tailrace.gateway.wire.View;
+import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.buffer.Buffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a {@link SubscriptionMachine} and performs its effects.
+ *
+ * <p>An effect that completes at once would call the machine during its own step. So events wait until the effects of the
+ * previous event are done.
+ */
+public final class SubscriptionHost implements TailMember {
+
+    private static final long RETRY_MS = 100;
+    private static final long MAX_RETRY_MS = 5_000;
+
+    /** When slow clients hold all the memory for records, the subscription checks again after this time. */
+    private static final long SHORTAGE_MS = 100;
+
+    private final EventLoopServices loop;
+    private final TopicImage topic;
+    private View view;
+    private LogReads.Form form;
+    private final Outlet outlet;
+    private final SubscriptionMachine<Buffer> machine;
+
+    /** Events that arrived while effects were being performed; null if there are none. */
+    private @Nullable Deque<SubscriptionEvent<Buffer>> events;
+
+    /**
+     * The records that were written to a full socket and are counted in {@link HeldRecords} until it drains; null if
+     * there are none.
+     */
+    private @Nullable List<Buffer> held;
+
+    private boolean running;
+    private boolean waitsForMemory;
+    private boolean opened;
+    private boolean left;
+    private int partitions;
+
+    /** Whether the subscriber was told its start positions. */
+    private boolean confirmed;
+
+    /**
+     * The sum of the offsets that were last reported to the client. Comparing sums is a cheap way to see whether any
+     * position has advanced.
+     */
+    private long reportedSum;
+
+    /** A subscription that gets every record without delay. */
+    public SubscriptionHost(EventLoopServices loop, TopicImage topic, View view, Credit credit, Outlet outlet) {
+        this(loop, topic, view, Pace.ALL, credit, outlet);
+    }
+
+    public SubscriptionHost(
+            EventLoopServices loop, TopicImage topic, View view, Pace pace, Credit credit, Outlet outlet) {
+        this.loop = loop;
+        this.topic = topic;
+        this.view = view;
+        this.outlet = outlet;
+        this.form = new LogReads.Form(view, pace.latestPerKey());
+        this.machine = new SubscriptionMachine<>(credit, pace);
+    }
+
+    /**
+     * Makes the subscription also read partitions that are added to the topic later, from their beginning. Call it
+     * before {@link #open}.
+     */
+    public void follow() {
+        partitions = topic.partitions().size();
+        loop.growth().add(topic.id(), this);
+    }
+
+    public Connection.Subscription describe(String kind) {
+        return new Connection.Subscription(topic.name(), kind, view.filter());
+    }
+
+    void grow(int count) {
+        Map<Integer, StartPoint> added = new TreeMap<>();
+        for (int partition = partitions; partition < count; partition++) {
+            added.put(partition, new StartPoint.Earliest());
+        }
+        partitions = Math.max(partitions, count);
+        if (!added.isEmpty()) {
+            on(new SubscriptionEvent.PartitionsAdded<>(added));
+        }
+    }
+
+    public void open(Map<Integer, StartPoint> starts) {
+        if (left) {
+            return; // The client disconnected while the start positions were being looked up.
+        }
+        opened = true;
+        loop.metrics().subscriptions(1);
+        loop.users().audience().subscriptions(topic.name(), 1);
+        if (isFull()) {
+            on(new SubscriptionEvent.SocketFilled<>());
+        }
+        on(new SubscriptionEvent.Opened<>(starts));
+    }
+
+    /** Records of one partition that the search for the last N records found before the subscription opened. */
+    public record Past(int partition, Chunk<Buffer> chunk) {}
+
+    /**
+     * Opens the subscription, and first delivers records that a search has already found. Those for which the client
+     * has no credit or its socket has no room are read from the log again later.
+     *
+     * @param past the records in delivery order. In each partition, the first chunk begins at the start position, and
+     *     each further chunk continues the previous one
+     */
+    public void open(Map<Integer, StartPoint> starts, List<Past> past) {
+        on(new SubscriptionEvent.SocketFilled<>()); // Block reads until the records in `past` are delivered
+        open(starts);
+        for (Past next : past) {
+            if (isFull() || !machine.takesPast(next.partition(), next.chunk())) {
+                break;
+            }
+            deliver(next.partition(), next.chunk());
+        }
+        if (!isFull()) {
+            on(new SubscriptionEvent.SocketDrained<>());
+        }
+    }
+
+    /** Tells the client of a subscription to the last N records where it can find older ones. */
+    public void history(Older older) {
+        outlet.history(older);
+    }
+
+    /**
+     * Tells a subscriber with a filter how far the log has been scanned for it, if that has changed. Otherwise it would
+     * resume at its last matching record, which retention may have deleted.
+     */
+    public void reportPositions() {
+        if (left || !opened || view.filter().isAll() || outlet.isFull()) {
+            return;
+        }
+        Map<Integer, Position> positions = machine.positions();
+        positions.replaceAll((partition, own) -> {
+            Position served = loop.tails().served(this, key(partition), view);
+            return served != null && served.offset() > own.offset() ? served : own;
+        });
+        long sum = positions.values().stream().mapToLong(Position::offset).sum();
+        if (confirmed && sum != reportedSum) {
+            reportedSum = sum;
+            outlet.advanced(positions);
+        }
+    }
+
+    /** Whether the subscription has ended, for example because the client unsubscribed or disconnected. */
+    public boolean isClosed() {
+        return left;
+    }
+
+    public String topic() {
+        return topic.name();
+    }
+
+    public Filter filter() {
+        return view.filter();
+    }
+
+    /** Continues from the current positions with a filter that matches all that the current one does, and more. */
+    public void widen(Filter wider) {
+        Map<Integer, Position> served = new TreeMap<>();
+        for (int partition : machine.positions().keySet()) {
+            Position position = loop.tails().served(this, key(partition), view);
+            if (position != null) {
+                served.put(partition, position);
+                loop.tails().leave(this, key(partition), view);
+            }
+        }
+        view = view.with(wider);
+        form = new LogReads.Form(view, form.latestPerKey());
+        served.forEach(this::onTailMissed);
+    }
+
+    /** Adds partitions to the subscription. */
+    public void add(Map<Integer, StartPoint> starts) {
+        on(new SubscriptionEvent.PartitionsAdded<>(starts));
+    }
+
+    /** Stops reading these partitions. */
+    public void remove(Set<Integer> removed) {
+        on(new SubscriptionEvent.PartitionsRemoved<>(removed));
+    }
+
+    public void addCredit(long records, long bytes) {
+        on(new SubscriptionEvent.CreditAdded<>(records, bytes));
+    }
+
+    public void socketDrained() {
+        releaseHeld();
+        if (!isFull()) {
+            on(new SubscriptionEvent.SocketDrained<>());
+        }
+    }
+
+    /** Whether delivery is blocked: the client's socket is full, or slow clients hold all the memory for records. */
+    private boolean isFull() {
+        if (outlet.isFull()) {
+            return true;
+        }
+        boolean isShort = HeldRecords.OF_THIS_PROCESS.isShort();
+        if (isShort && !waitsForMemory && !left) {
+            waitsForMemory = true;
+            loop.vertx().setTimer(SHORTAGE_MS, due -> {
+                waitsForMemory = false;
+                socketDrained();
+            });
+        }
+        return isShort;
+    }
+
+    private void hold(Buffer records) {
+        if (held == null) {
+            held = new ArrayList<>(1);
+        }
+        held.add(records);
+        HeldRecords.OF_THIS_PROCESS.hold(records);
+    }
+
+    private void releaseHeld() {
+        if (held != null) {
+            held.forEach(HeldRecords.OF_THIS_PROCESS::release);
+            held = null;
+        }
+    }
+
+    public void close() {
+        leave();
+        on(new SubscriptionEvent.Closed<>());
+    }
+
+    @Override
+    public void onTail(int partition, Chunk<Buffer> chunk) {
+        if (isFull()) {
+            on(new SubscriptionEvent.SocketFilled<>());
+        } else if (!running && machine.takes(partition, chunk)) {
+            deliver(partition, chunk);
+            return;
+        }
+        on(new SubscriptionEvent.TailArrived<>(partition, chunk));
+    }
+
+    @Override
+    public void onTailMissed(int partition, Position served) {
+        on(new SubscriptionEvent.TailMissed<>(partition, served));
+    }
+
+    private void on(SubscriptionEvent<Buffer> event) {
+        if (running) {
+            if (events == null) {
+                events = new ArrayDeque<>(2);
+            }
+            events.add(event);
+            return;
+        }
+        running = true;
+        for (SubscriptionEvent<Buffer> next = event; next != null; next = nextEvent()) {
+            List<SubscriptionEffect<Buffer>> effects = machine.step(next, SteadyClock.nowMs());
+            for (int i = 0; i < effects.size(); i++) {
+                obey(effects.get(i));
+            }
+        }
+        running = false;
+    }
+
+    private @Nullable SubscriptionEvent<Buffer> nextEvent() {
+        Deque<SubscriptionEvent<Buffer>> waiting = events;
+        SubscriptionEvent<Buffer> next = waiting == null ? null : waiting.poll();
+        if (next == null) {
+            events = null;
+        }
+        return next;
+    }
+
+    private void obey(SubscriptionEffect<Buffer> effect) {
+        switch (effect) {
+            case SubscriptionEffect.Locate<Buffer> it ->
+                loop.reads().locate(key(it.partition()), it.start()).onSuccess(this::on);
+            case SubscriptionEffect.TellOpened<Buffer> it -> {
+                Map<Integer, Position> positions = machine.positions();
+                confirmed = true;
+                reportedSum =
+                        positions.values().stream().mapToLong(Position::offset).sum();
+                outlet.opened(positions);
+            }
+            case SubscriptionEffect.TellAdded<Buffer> it -> outlet.added(it.partition(), it.position());
+            case SubscriptionEffect.ReadAt<Buffer> it -> {
+                LogReads.Form asked = form;
+                // A read with a filter that has been widened since would skip records, so it is repeated.
+                loop.reads()
+                        .read(key(it.partition()), it.position(), it.grant(), asked, () -> !isFull())
+                        .onSuccess(outcome ->
+                                onRead(it.partition(), asked.equals(form) ? outcome : new ReadOutcome.Skipped<>()));
+            }
+            case SubscriptionEffect.JoinTail<Buffer> it -> {
+                if (!loop.tails().join(this, key(it.partition()), view, it.position())) {
+                    on(new SubscriptionEvent.TailMissed<>(it.partition(), it.position()));
+                }
+            }
+            case SubscriptionEffect.LeaveTail<Buffer> it -> loop.tails().leave(this, key(it.partition()), view);
+            case SubscriptionEffect.Deliver<Buffer> it -> deliver(it.partition(), it.chunk());
+            case SubscriptionEffect.SendGap<Buffer> it ->
+                outlet.gap(it.partition(), it.fromOffset(), it.toOffset(), it.reason());
+            case SubscriptionEffect.TellState<Buffer> it -> outlet.state(it.partition(), it.state());
+            case SubscriptionEffect.RetryLater<Buffer> it -> {
+                long mostMs = Math.min(MAX_RETRY_MS, RETRY_MS << Math.min(10, it.attempt()));
+                long delayMs = ThreadLocalRandom.current().nextLong(RETRY_MS, mostMs);
+                loop.vertx().setTimer(delayMs, timer -> on(new SubscriptionEvent.RetryDue<>(it.partition())));
+            }
+            case SubscriptionEffect.Pause<Buffer> it ->
+                loop.vertx().setTimer(it.delayMs(), timer -> on(new SubscriptionEvent.PauseOver<>(it.partition())));
+            case SubscriptionEffect.EndAsGone<Buffer> it -> {
+                leave();
+                outlet.gone();
+            }
+            case SubscriptionEffect.EndAsLost<Buffer> it -> {
+                leave();
+                outlet.lost(topic.name() + "-" + it.partition() + " cannot be read at offset " + it.offset()
+                        + ": the records there are missing or damaged, in the remote store and on the nodes");
+            }
+        }
+    }
+
+    private void deliver(int partition, Chunk<Buffer> chunk) {
+        outlet.deliver(partition, chunk);
+        loop.metrics()
+                .delivered(chunk.recordCount(), chunk.bytes(), machine.credit().isLeft());
+        if (outlet.isFull()) {
+            hold(chunk.body());
+            on(new SubscriptionEvent.SocketFilled<>());
+        }
+    }
+
+    /**
+     * Releases the subscription's resources. It may be called more than once, as when the topic is deleted and the
+     * connection closes later.
+     */
+    private void leave() {
+        releaseHeld();
+        if (!left) {
+            left = true;
+            loop.growth().remove(topic.id(), this);
+            loop.metrics().subscriptions(opened ? -1 : 0);
+            if (opened) {
+                loop.users().audience().subscriptions(topic.name(), -1);
+            }
+        }
+    }
+
+    private void onRead(int partition, ReadOutcome<Buffer> outcome) {
+        if (isFull()) {
+            on(new SubscriptionEvent.SocketFilled<>());
+        }
+        on(new SubscriptionEvent.ReadDone<>(partition, outcome));
+    }
+
+    private PartitionKey key(int partition) {
+        return PartitionKey.of(topic, partition);
+    }
+}

@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.durable;
+
+import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.http.Answers;
+import io.tailrace.gateway.login.Login;
+import io.tailrace.gateway.loop.ExpiryTimer;
+import io.tailrace.gateway.loop.KeepAliveConnection;
+import io.tailrace.gateway.loop.LoopDependencies;
+import io.tailrace.protocol.durable.StreamReply;
+import io.tailrace.protocol.durable.StreamReply.Status;
+import io.tailrace.protocol.durable.StreamRequest;
+import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.Future;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.ext.web.RoutingContext;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A long poll or a stream of server-sent events. It has one read in flight, and begins the next when the connection has
+ * accepted the last. After an error it ends the events, and the client learns the cause when it reconnects.
+ */
+final class LiveReader implements KeepAliveConnection {
+
+    /** The specification advises to end events after about a minute. */
+    private static final long LIFETIME_MS = 60_000;
+
+    /** The connection is reset after this many pings in which it has not accepted a piece. */
+    private static final int MAX_STALLED_PINGS = 3;
+
+    /** Covers a piece as events, which is six times larger if it has only empty lines, and its copies. */
+    private static final int PIECE_HEAP_BYTES = 8 * HttpReplies.SMALL_BYTES;
+
+    private static final long MEMORY_RETRY_MS = 250;
+
+    private final RoutingContext ctx;
+    private final HttpServerResponse response;
+    private final LoopDependencies shared;
+    private final DurableStreams streams;
+    private final Function<StreamRequest, Future<StreamReply>> reads;
+    private final long startMs = SteadyClock.nowMs();
+    private long expiryTimer = ExpiryTimer.NONE;
+    private @Nullable Runnable onExpiry;
+    private boolean hasEvents;
+    private boolean isWriting;
+    private int stalledPings;
+    private boolean isOver;
+
+    LiveReader(
+            RoutingContext ctx,
+            LoopDependencies shared,
+            DurableStreams streams,
+            Function<StreamRequest, Future<StreamReply>> reads) {
+        this.ctx = ctx;
+        this.response = ctx.response();
+        this.shared = shared;
+        this.streams = streams;
+        this.reads = reads;
+    }
+
+    /** Sets the response to a token that expires during the wait. With 401, a stock client would not try its next token. */
+    void onExpiry(Runnable response) {
+        onExpiry = response;
+    }
+
+    /** Runs the first read, and passes on its reply unless the request has ended meanwhile. */
+    void start(StreamRequest request, Consumer<StreamReply> onReply) {
+        if (response.closed()) {
+            return; // The client left during its login, so the end handler would never run.
+        }
+        shared.pingTimer().add(this);
+        expiryTimer = ExpiryTimer.reset(expiryTimer, shared, Login.visitor(ctx), this);
+        ctx.addEndHandler(any -> {
+            isOver = true;
+            shared.pingTimer().remove(this);
+            ExpiryTimer.cancel(expiryTimer, shared);
+        });
+        reads.apply(request).onSuccess(reply -> {
+            recheck();
+            if (!isOver && !response.ended()) {
+                onReply.accept(reply);
+            }
+        });
+    }
+
+    /** Begins the events with the reply to the first read. */
+    void follow(StreamRequest request, byte[] partial, StreamReply first) {
+        hasEvents = true;
+        response.putHeader("content-type", "text/event-stream")
+                .putHeader("cache-control", "no-cache, no-store")
+                .putHeader("x-accel-buffering", "no")
+                .setChunked(true);
+        if (!EventEncoder.isText(first.settings())) {
+            response.putHeader("stream-sse-data-encoding", "base64");
+        }
+        shared.loop().metrics().streams(1);
+        ctx.addEndHandler(any -> shared.loop().metrics().streams(-1));
+        deliver(request, new EventEncoder(HttpReplies.cursor(ctx.queryParams().get("cursor")), partial), first);
+    }
+
+    private void deliver(StreamRequest request, EventEncoder encoder, StreamReply reply) {
+        if (reply.status() != Status.OK) {
+            drain(0);
+        } else if (HttpReplies.bytes(reply) <= HttpReplies.SMALL_BYTES) {
+            proceed(request, encoder, reply, write(encoder, reply, BodyPieces.of(reply, new byte[0])));
+        } else {
+            WaitingReplies.OF_THIS_PROCESS
+                    .reserve(shared.context(), reply, PIECE_HEAP_BYTES)
+                    .onSuccess(memory -> proceed(
+                            request, encoder, reply, writeLarge(encoder, reply).andThen(done -> memory.close())))
+                    .onFailure(full -> retry(request, encoder));
+        }
+    }
+
+    /** Reads again later, or ends the events if the client can resume. */
+    private void retry(StreamRequest request, EventEncoder encoder) {
+        if (SteadyClock.nowMs() - startMs >= LIFETIME_MS) {
+            drain(0);
+        } else {
+            shared.context().setTimer(MEMORY_RETRY_MS, due -> read(request, encoder));
+        }
+    }
+
+    private void proceed(StreamRequest request, EventEncoder encoder, StreamReply reply, Future<Void> sent) {
+        sent.onFailure(lost -> drain(0)).onSuccess(done -> {
+            if (reply.closed() || SteadyClock.nowMs() - startMs >= LIFETIME_MS && encoder.isFlushed()) {
+                drain(0);
+            } else {
+                read(
+                        StreamRequest.read(request.topic(), request.name(), reply.offset(), RequestChecks.MAX_WAIT_MS),
+                        encoder);
+            }
+        });
+    }
+
+    private void read(StreamRequest request, EventEncoder encoder) {
+        if (!isOver) {
+            reads.apply(request).onSuccess(reply -> deliver(request, encoder, reply));
+        }
+    }
+
+    /** Begins no event that a stop could cut. The stock Yjs server does not pass a reset on, so its page would wait for good. */
+    private Future<Void> writeLarge(EventEncoder encoder, StreamReply reply) {
+        return streams.beforeStop(() -> streams.isDraining()
+                ? Future.failedFuture("the node is stopping")
+                : StalledReaders.watch(ctx, write(encoder, reply, BodyPieces.of(reply, new byte[0]))));
+    }
+
+    private Future<Void> write(EventEncoder encoder, StreamReply reply, BodyPieces body) {
+        recheck();
+        if (isOver || response.ended()) {
+            return Future.failedFuture("the response has ended");
+        }
+        isWriting = true;
+        stalledPings = 0;
+        return response.write(encoder.encode(reply, body)).compose(written -> {
+            isWriting = !body.isDone();
+            return body.isDone() ? Future.succeededFuture() : write(encoder, reply, body);
+        });
+    }
+
+    @Override
+    public void pingTimer(long nowMs) {
+        expiryTimer = ExpiryTimer.reset(expiryTimer, shared, Login.visitor(ctx), this);
+        if (isWriting && ++stalledPings > MAX_STALLED_PINGS) {
+            StalledReaders.disconnect(ctx);
+        }
+        recheck();
+    }
+
+    @Override
+    public void recheck() {
+        Visitor visitor = Login.visitor(ctx);
+        if (isOver || shared.authenticator().whyLoggedOut(visitor) == null) {
+            return;
+        }
+        // An expiry lets a response or an event end that has begun, because a stock client gives up after a reset.
+        if (!StreamAccess.isRevoked(shared, visitor)) {
+            if (response.headWritten() && (isWriting || !hasEvents)) {
+                return;
+            }
+            if (!response.headWritten() && onExpiry != null) {
+                onExpiry.run();
+                return;
+            }
+        }
+        if (response.headWritten() || Answers.confirmLogin(ctx)) {
+            drain(0);
+        }
+    }
+
+    @Override
+    public void drain(long afterMs) {
+        if (isOver || response.ended()) {
+            return;
+        }
+        if (!response.headWritten()) {
+            HttpReplies.error(ctx, StreamReply.error(Status.UNAVAILABLE, "the node is stopping or busy"));
+        } else if (isWriting || !hasEvents) {
+            StalledReaders.disconnect(ctx);
+        } else {
+            response.end().onFailure(lost -> {});
+        }
+    }
+}

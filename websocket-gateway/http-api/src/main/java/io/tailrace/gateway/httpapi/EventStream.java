@@ -1,0 +1,351 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.httpapi;
+
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.access.Grant;
+import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.loop.ExpiryTimer;
+import io.tailrace.gateway.loop.KeepAliveConnection;
+import io.tailrace.gateway.loop.LoopDependencies;
+import io.tailrace.gateway.loop.SubscriptionStart;
+import io.tailrace.gateway.presence.Connection;
+import io.tailrace.gateway.presence.Member;
+import io.tailrace.gateway.session.Chunk;
+import io.tailrace.gateway.session.Credit;
+import io.tailrace.gateway.session.ErrorCode;
+import io.tailrace.gateway.session.From;
+import io.tailrace.gateway.session.GapReason;
+import io.tailrace.gateway.session.KeyScope;
+import io.tailrace.gateway.session.Pace;
+import io.tailrace.gateway.session.PartitionState;
+import io.tailrace.gateway.session.Position;
+import io.tailrace.gateway.session.ResumeToken;
+import io.tailrace.gateway.subscription.Outlet;
+import io.tailrace.gateway.subscription.SubscriptionHost;
+import io.tailrace.gateway.wire.Older;
+import io.tailrace.gateway.wire.ServerFrames;
+import io.tailrace.gateway.wire.View;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Streams records as server-sent events. It uses no credit: the gateway reads records only as fast as the connection
+ * accepts them.
+ *
+ * <p>Records are sent in chunks, and only the last event of a chunk has an id, which is a resume token for all
+ * partitions. Browsers return it as {@code Last-Event-ID} and continue there. If a connection breaks within a chunk,
+ * the client gets that chunk again.
+ */
+final class EventStream implements Outlet, KeepAliveConnection, Connection {
+
+    private static final int WRITE_QUEUE_BYTES = 256 * 1024;
+
+    /** The maximum number of bytes that are copied into the response at a time. */
+    private static final int PIECE_BYTES = 64 * 1024;
+
+    /**
+     * The client is disconnected after this many consecutive keep-alive intervals in which it accepted no bytes,
+     * because its unsent records occupy memory. It then resumes from its last event id.
+     */
+    private static final int MAX_IDLE_PULSES = 3;
+
+    /**
+     * The keep-alive: a comment line of server-sent events. It has no blank line after it, which some readers would
+     * mistake for an empty event.
+     */
+    private static final Buffer COMMENT = Buffer.buffer(":\n");
+
+    private final HttpServerResponse response;
+    private final Visitor visitor;
+    private final LoopDependencies shared;
+    private final TopicImage topic;
+    private final View view;
+    private final Uuid topicId;
+    private final long openedAtMs = System.currentTimeMillis();
+
+    /** The reader's entry in presence lists; empty if it is not listed. */
+    private final Optional<Member> member;
+
+    private final SubscriptionHost host;
+    private final Map<Integer, ResumeToken.Mark> marks = new TreeMap<>();
+
+    /**
+     * The output that has not been written to the response yet. Records are references to shared bytes, so a large
+     * record for many readers is in memory only once.
+     */
+    private final Deque<Buffer> unwritten = new ArrayDeque<>(2);
+
+    /** The bytes of the first pending buffer that are already written. */
+    private int written;
+
+    /**
+     * The number of consecutive keep-alive intervals in which output was pending and the client accepted none of it.
+     */
+    private int idlePulses;
+
+    /** Whether the response must be ended as soon as the pending output is written. */
+    private boolean ending;
+
+    private boolean isClosed;
+    private @Nullable Older older;
+    private @Nullable KeyScope narrowedTo;
+    private long expiryTimer = ExpiryTimer.NONE;
+
+    EventStream(
+            HttpServerResponse response,
+            Visitor visitor,
+            LoopDependencies shared,
+            TopicImage topic,
+            View view,
+            Pace pace,
+            Optional<Member> member) {
+        this.member = member;
+        this.topic = topic;
+        this.view = view;
+        this.response = response;
+        this.visitor = visitor;
+        this.shared = shared;
+        this.topicId = topic.id();
+        this.host = new SubscriptionHost(
+                shared.loop(), topic, view, pace, new Credit(Credit.UNLIMITED, Credit.UNLIMITED), this);
+    }
+
+    /**
+     * Sets the response headers and opens the subscription.
+     *
+     * @param whole whether the client subscribes to the whole topic, including partitions that are added later
+     * @param keys the keys that the stream has, if the token opens fewer than the client asked for
+     */
+    void start(From from, List<Integer> partitions, boolean whole, @Nullable KeyScope keys) {
+        narrowedTo = keys;
+        expiryTimer = ExpiryTimer.reset(expiryTimer, shared, visitor, this);
+        response.setWriteQueueMaxSize(WRITE_QUEUE_BYTES);
+        response.drainHandler(drained -> onDrained());
+        response.closeHandler(closed -> onClosed());
+        // An exception closes the connection, and the close handler cleans up.
+        response.exceptionHandler(failure -> {});
+        response.putHeader("content-type", "text/event-stream")
+                .putHeader("cache-control", "no-store")
+                .putHeader("x-accel-buffering", "no")
+                .setChunked(true);
+        shared.pingTimer().add(this);
+        shared.loop().metrics().streams(1);
+        shared.loop().users().audience().opened(shared.context(), this);
+        member.ifPresent(shared.presence()::enter);
+        if (whole) {
+            host.follow();
+        }
+        SubscriptionStart.open(shared, topic, partitions, view, from, host);
+    }
+
+    @Override
+    public Visitor visitor() {
+        return visitor;
+    }
+
+    @Override
+    public Description describe() {
+        return new Description("sse", openedAtMs, Stream.of(host.describe("records")));
+    }
+
+    private void onDrained() {
+        recheck();
+        writeOn();
+        if (!isFull()) {
+            host.socketDrained();
+        }
+    }
+
+    private void onClosed() {
+        if (isClosed) {
+            return;
+        }
+        isClosed = true;
+        unwritten.clear();
+        shared.pingTimer().remove(this);
+        ExpiryTimer.cancel(expiryTimer, shared);
+        shared.loop().metrics().streams(-1);
+        shared.loop().users().audience().closed(shared.context(), this);
+        member.ifPresent(it -> shared.presence().leave(it.id(), false));
+        host.close();
+    }
+
+    @Override
+    public void history(Older found) {
+        older = found;
+    }
+
+    @Override
+    public void advanced(Map<Integer, Position> positions) {
+        positions.forEach((partition, position) -> marks.put(partition, new ResumeToken.Mark(partition, position, -1)));
+        event("position", new JsonObject(), mark());
+    }
+
+    @Override
+    public void opened(Map<Integer, Position> positions) {
+        positions.forEach((partition, position) -> marks.put(partition, new ResumeToken.Mark(partition, position, -1)));
+        JsonObject topic = new JsonObject().put("topicId", topicId.toString());
+        // Older clients expect this information in an event named "open". It was renamed to "begin", because "open"
+        // clashes with EventSource's own event.
+        event("open", topic);
+        member.ifPresent(it -> topic.put("member", it.id()));
+        if (older != null) {
+            topic.put("history", ServerFrames.history(older));
+            older = null;
+        }
+        if (narrowedTo != null) {
+            topic.put("keys", new JsonArray(Grant.texts(narrowedTo.keys())))
+                    .put("keyPrefixes", new JsonArray(Grant.texts(narrowedTo.beginnings())));
+        }
+        event("begin", topic, mark());
+    }
+
+    @Override
+    public void added(int partition, Position position) {
+        marks.put(partition, new ResumeToken.Mark(partition, position, -1));
+        event("added", new JsonObject().put("partition", partition), mark());
+    }
+
+    @Override
+    public void deliver(int partition, Chunk<Buffer> chunk) {
+        recheck();
+        marks.put(partition, new ResumeToken.Mark(partition, chunk.next(), -1));
+        Buffer events = chunk.body();
+        // Hold back the blank line that ends the last event, so that the id can be added to it.
+        write(events.slice(0, events.length() - 1));
+        write(Buffer.buffer(mark() + "\n"));
+    }
+
+    @Override
+    public void gap(int partition, long fromOffset, long toOffset, GapReason reason) {
+        event(
+                "gap",
+                new JsonObject()
+                        .put("partition", partition)
+                        .put("from", fromOffset)
+                        .put("to", toOffset)
+                        .put("reason", reason.text()));
+    }
+
+    @Override
+    public void state(int partition, PartitionState state) {
+        event("state", new JsonObject().put("partition", partition).put("state", state.text()));
+    }
+
+    @Override
+    public void gone() {
+        endWith(new JsonObject().put("text", "the topic was deleted"));
+    }
+
+    @Override
+    public void lost(String text) {
+        endWith(new JsonObject().put("text", text).put("code", ErrorCode.INTERNAL.text()));
+    }
+
+    private void endWith(JsonObject reason) {
+        event("gone", reason);
+        ending = true;
+        writeOn();
+    }
+
+    @Override
+    public boolean isFull() {
+        return isOver() || !unwritten.isEmpty() || response.writeQueueFull();
+    }
+
+    @Override
+    public void pingTimer(long nowMs) {
+        recheck();
+        expiryTimer = ExpiryTimer.reset(expiryTimer, shared, visitor, this);
+        if (!isFull()) {
+            write(COMMENT);
+            host.reportPositions();
+        } else if (!unwritten.isEmpty() && ++idlePulses > MAX_IDLE_PULSES) {
+            response.reset().onFailure(lost -> {});
+        }
+    }
+
+    @Override
+    public void recheck() {
+        if (shared.authenticator().whyLoggedOut(visitor) != null) {
+            drain(0); // End the stream; the client gets the error when it reconnects with the same token.
+        }
+    }
+
+    /**
+     * Ends the stream, and tells the client when to reconnect. If an event is only partly written, the reconnect time
+     * is omitted, and the client discards that event.
+     */
+    @Override
+    public void drain(long afterMs) {
+        if (!isOver()) {
+            String last = unwritten.isEmpty() ? "retry: " + afterMs + "\n\n" : "";
+            unwritten.clear();
+            end(last);
+        }
+    }
+
+    /**
+     * Ends the response and cleans up, because the close handler is not called if the connection is kept alive. The
+     * cleanup runs in a later task, because the caller may be the subscription itself.
+     */
+    private void end(String last) {
+        response.end(last).onFailure(lost -> {});
+        shared.context().runOnContext(later -> onClosed());
+    }
+
+    /** Returns the id line, from which a client resumes after this event. */
+    private String mark() {
+        return "id: " + new ResumeToken(topicId, List.copyOf(marks.values())).text() + "\n";
+    }
+
+    private void event(String name, JsonObject data) {
+        event(name, data, "");
+    }
+
+    private void event(String name, JsonObject data, String mark) {
+        recheck();
+        write(Buffer.buffer("event: " + name + "\ndata: " + data.encode() + "\n" + mark + "\n"));
+    }
+
+    private void write(Buffer bytes) {
+        if (!isOver()) {
+            unwritten.add(bytes);
+            writeOn();
+        }
+    }
+
+    private boolean isOver() {
+        return response.ended() || response.closed();
+    }
+
+    /** Writes as much as the response accepts. */
+    private void writeOn() {
+        while (!unwritten.isEmpty() && !isOver() && !response.writeQueueFull()) {
+            Buffer first = unwritten.element();
+            int end = Math.min(first.length(), written + PIECE_BYTES);
+            // A failed write closes the connection, and the close handler cleans up.
+            response.write(first.slice(written, end)).onFailure(lost -> {});
+            idlePulses = 0;
+            written = end;
+            if (end == first.length()) {
+                unwritten.remove();
+                written = 0;
+            }
+        }
+        if (ending && unwritten.isEmpty() && !isOver()) {
+            end("");
+        }
+    }
+}

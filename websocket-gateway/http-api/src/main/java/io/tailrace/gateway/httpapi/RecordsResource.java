@@ -1,0 +1,376 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.httpapi;
+
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.access.UserRates;
+import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.decoding.RecordEncoder;
+import io.tailrace.gateway.decoding.RecordEncoder.EncodingException;
+import io.tailrace.gateway.decoding.TopicSchemas;
+import io.tailrace.gateway.http.Answers;
+import io.tailrace.gateway.http.Body;
+import io.tailrace.gateway.http.HttpMemory;
+import io.tailrace.gateway.log.Publisher;
+import io.tailrace.gateway.login.HttpAuthenticator;
+import io.tailrace.gateway.login.Login;
+import io.tailrace.gateway.loop.LoopDependencies;
+import io.tailrace.gateway.loop.TopicFinder;
+import io.tailrace.gateway.presence.Member;
+import io.tailrace.gateway.search.SearchRequest;
+import io.tailrace.gateway.session.ErrorCode;
+import io.tailrace.gateway.session.Filter;
+import io.tailrace.gateway.session.From;
+import io.tailrace.gateway.session.NewRecord;
+import io.tailrace.gateway.session.Pace;
+import io.tailrace.gateway.session.StartPoint;
+import io.tailrace.gateway.websocket.SocketPresence;
+import io.tailrace.gateway.wire.BadFrameException;
+import io.tailrace.gateway.wire.ClientFrames;
+import io.tailrace.gateway.wire.Encoding;
+import io.tailrace.gateway.wire.View;
+import io.vertx.core.MultiMap;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import java.nio.charset.StandardCharsets;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
+import org.apache.kafka.common.acl.AclOperation;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code /v1/topics/:topic/records}: GET streams a topic's records as server-sent events, or returns a finite list of
+ * them. POST writes records to the topic.
+ */
+final class RecordsResource {
+
+    private static final String PATH = "/v1/topics/:topic/records";
+
+    /** The header of a response to HEAD with the milliseconds until the client's token expires. */
+    static final String EXPIRES_IN = "tailrace-expires-in";
+
+    /** The query parameters of a stream. */
+    private static final Set<String> PARAMETERS = Set.of(
+            "from",
+            "timestamp",
+            "partition",
+            "filter",
+            "mode",
+            "everyMs",
+            "lastEventId",
+            "last",
+            "presence",
+            "session",
+            "limit",
+            "preview",
+            "decode",
+            HttpAuthenticator.TOKEN);
+
+    private final LoopDependencies shared;
+
+    RecordsResource(LoopDependencies shared) {
+        this.shared = shared;
+    }
+
+    /**
+     * Adds the routes for reading and writing records.
+     *
+     * @param developmentTopic the topic that {@code GET /rest/api/producerMsg} writes to; empty to disable that route
+     */
+    void mount(Router router, Optional<String> developmentTopic) {
+        router.get(PATH).handler(ctx -> get(ctx, ctx.pathParam("topic")));
+        router.head(PATH).handler(ctx -> {
+            // A HEAD request gets only the headers of the stream; no subscription is opened. The topic is not looked
+            // up,
+            // so that clients can check their login behind a proxy that passes on only the routes of topics.
+            long leftMs = Login.visitor(ctx).expiresInMs();
+            if (leftMs != Visitor.FOREVER) {
+                ctx.response().putHeader(EXPIRES_IN, Long.toString(leftMs));
+            }
+            ctx.response().putHeader("content-type", "text/event-stream").end().onFailure(lost -> {});
+        });
+        router.post(PATH).handler(HttpMemory::takeForBody);
+        Body.mount(router, HttpMethod.POST, PATH, shared.limits().frameBytes());
+        router.post(PATH).handler(ctx -> write(ctx, ctx.pathParam("topic"), ClientFrames.records(Body.text(ctx))));
+        router.get("/rest/api/producerMsg")
+                .handler(ctx -> developmentTopic.ifPresentOrElse(
+                        topic -> produce(ctx, topic),
+                        () -> Answers.text(
+                                ctx.response(),
+                                404,
+                                "to write a record, POST it to /v1/topics/TOPIC/records; this address does it too if"
+                                        + " http.development.topic is set")));
+    }
+
+    private void get(RoutingContext ctx, String name) {
+        HttpServerResponse response = ctx.response();
+        TopicFinder.Found found = shared.topics().find(name, Login.visitor(ctx), AclOperation.READ);
+        TopicImage topic = found.topic();
+        if (topic == null) {
+            Answers.error(response, found.error(), found.text(name));
+            return;
+        }
+        if (shared.pingTimer().isFull()) {
+            Answers.error(response, ErrorCode.UNAVAILABLE, "too many connections");
+            return;
+        }
+        MultiMap parameters = known(ctx.queryParams());
+        From from = from(ctx.request().getHeader("last-event-id"), parameters);
+        List<Integer> asked = parameters.getAll("partition").stream()
+                .map(text -> (int) Math.min(Integer.MAX_VALUE, number("partition", text)))
+                .toList();
+        List<Integer> partitions = TopicFinder.partitions(topic, asked);
+        if (partitions == null) {
+            Answers.error(response, ErrorCode.UNKNOWN_PARTITION, name + " has no such partition");
+            return;
+        }
+        if (parameters.contains("last") || parameters.contains("limit")) {
+            list(ctx, topic, partitions, parameters, from);
+            return;
+        }
+        Visitor visitor = Login.visitor(ctx);
+        Filter wanted = ClientFrames.filter(parameters.get("filter"));
+        Filter filter = visitor.narrowed(wanted, name);
+        if (filter == null) {
+            Answers.refuse(ctx, TopicFinder.OTHER_KEYS);
+            return;
+        }
+        String presence = parameters.get("presence");
+        String session = parameters.get("session");
+        Optional<Member> member = presence == null
+                ? Optional.empty()
+                : Optional.of(SocketPresence.member(
+                        session == null ? UUID.randomUUID().toString() : ClientFrames.session(session),
+                        topic,
+                        filter,
+                        ClientFrames.presence(presence),
+                        visitor));
+        if (member.isPresent() && shared.presence().isFull()) {
+            Answers.error(response, ErrorCode.LIMIT, SocketPresence.FULL);
+            return;
+        }
+        View view = new View(Encoding.EVENTS, filter)
+                .decodedBy(decodes(parameters) ? TopicSchemas.shared(shared.registry(), topic, visitor) : null);
+        new EventStream(response, visitor, shared, topic, view, pace(parameters), member)
+                .start(from, partitions, asked.isEmpty(), filter.hasKeysOf(wanted) ? null : filter.keyScope());
+    }
+
+    /**
+     * Responds with a finite list of records instead of a stream: the newest records ({@code last}), or the first
+     * records from a start position ({@code limit}).
+     */
+    private void list(RoutingContext ctx, TopicImage topic, List<Integer> partitions, MultiMap parameters, From from) {
+        boolean fromStart = !(from instanceof From.Everywhere it && it.start() instanceof StartPoint.Latest);
+        if (!(from instanceof From.Everywhere start)
+                || parameters.contains("mode")
+                || parameters.contains("last") && fromStart) {
+            throw BadFrameException.of(
+                    "last and limit go with partition, filter and preview; limit also with from and timestamp");
+        }
+        ClientFrames.filter(parameters.get("filter")); // Only validates the filter; throws if it is invalid.
+        JsonObject search = new JsonObject()
+                .put("decode", decodes(parameters))
+                .put("order", fromStart ? "oldest" : "newest")
+                .put("limit", number("limit", parameters.get(parameters.contains("last") ? "last" : "limit")));
+        if (parameters.contains("filter")) {
+            search.put("filter", new JsonObject(parameters.get("filter")));
+        }
+        if (parameters.contains("preview")) {
+            search.put("preview", number("preview", parameters.get("preview")));
+        }
+        new SearchResource(shared).list(ctx, topic, partitions, SearchRequest.parse(search.encode()), start.start());
+    }
+
+    /**
+     * Checks the names of query parameters. Unknown ones, such as cache busters, are ignored. A misspelling of a known
+     * one is rejected, because the request would return the wrong records.
+     */
+    private static MultiMap known(MultiMap parameters) {
+        for (String name : parameters.names()) {
+            if (PARAMETERS.stream().noneMatch(name::equalsIgnoreCase)) {
+                Misspelling.of(name, PARAMETERS).ifPresent(meant -> {
+                    throw BadFrameException.of("there is no parameter " + name + "; did you mean " + meant + "?");
+                });
+            }
+        }
+        return parameters;
+    }
+
+    private static boolean decodes(MultiMap parameters) {
+        String decode = parameters.get("decode");
+        if (decode != null && !decode.equals("true") && !decode.equals("false")) {
+            throw BadFrameException.of("decode must be true or false");
+        }
+        return !"false".equals(decode);
+    }
+
+    private static Pace pace(MultiMap parameters) {
+        String mode = parameters.get("mode");
+        String everyMs = parameters.get("everyMs");
+        return ClientFrames.pace(
+                mode == null ? "all" : mode,
+                everyMs == null ? OptionalLong.empty() : OptionalLong.of(number("everyMs", everyMs)));
+    }
+
+    /**
+     * Returns where the stream starts. The id of the last received event takes precedence: browsers send it as a header
+     * when they reconnect, and other clients can send it in the query. Otherwise the parameter {@code timestamp} or
+     * {@code from} applies.
+     */
+    private static From from(@Nullable String header, MultiMap parameters) {
+        String last = header == null || header.isEmpty() ? parameters.get("lastEventId") : header;
+        if (last != null && !last.isEmpty()) {
+            return ClientFrames.tokens(List.of(last));
+        }
+        String timestamp = parameters.get("timestamp");
+        if (timestamp != null) {
+            return new From.Everywhere(new StartPoint.Timestamp(time(timestamp)));
+        }
+        String from = parameters.get("from");
+        return ClientFrames.fromText(from == null ? "latest" : from);
+    }
+
+    /**
+     * Parses a timestamp, given as milliseconds since 1970 or in a form like 2026-12-22T12:00:00Z. A time without a
+     * zone is UTC.
+     */
+    private static long time(String text) {
+        if (text.matches("\\d{1,15}")) {
+            return Long.parseLong(text);
+        }
+        // Restore the plus sign of a zone offset, which URL decoding has turned into a space.
+        String full = (text.matches("[\\d-]{10}") ? text + "T00:00" : text.replaceFirst("^([\\d-]{10}) ", "$1T"))
+                .replace(' ', '+');
+        try {
+            String zoned = full.matches(".*T.*(Z|[+-][\\d:]+)") ? full : full + "Z";
+            return Math.max(0, OffsetDateTime.parse(zoned).toInstant().toEpochMilli());
+        } catch (DateTimeParseException | ArithmeticException notTime) {
+            throw BadFrameException.of(
+                    "timestamp must be milliseconds since 1970, or a time like 2026-12-22T12:00:00Z");
+        }
+    }
+
+    private static long number(String name, String text) {
+        if (!text.matches("\\d{1,15}")) {
+            throw BadFrameException.of(name + " must be a whole number");
+        }
+        return Long.parseLong(text);
+    }
+
+    /** Writes one record whose value is the query parameter {@code message}. This route is only for development. */
+    private void produce(RoutingContext ctx, String name) {
+        String message = ctx.queryParams().get("message");
+        if (message == null) {
+            throw BadFrameException.of("message must be there");
+        }
+        write(
+                ctx,
+                name,
+                List.of(new NewRecord(
+                        NewRecord.ANY_PARTITION, null, message.getBytes(StandardCharsets.UTF_8), List.of())));
+    }
+
+    /** Writes all records, or none if any of them is forbidden. */
+    private void write(RoutingContext ctx, String name, List<NewRecord> records) {
+        if (mayWrite(ctx, name, records) && isWithinRate(ctx, records.size())) {
+            shared.topics()
+                    .findOrCreate(name, Login.visitor(ctx), shared.loop().apis())
+                    .onSuccess(found -> encodeAndWrite(ctx, name, found, records));
+        }
+    }
+
+    /**
+     * Charges the records to the user's rate limit and returns true. If the user has already exceeded the limit, it
+     * responds with 429 and returns false.
+     */
+    private boolean isWithinRate(RoutingContext ctx, int records) {
+        UserRates rates = shared.loop().users().rates();
+        long waitMs = rates.charge(Login.visitor(ctx), 0, System.nanoTime());
+        if (waitMs > 0) {
+            ctx.response().putHeader("retry-after", Long.toString(Math.ceilDiv(waitMs, 1000)));
+            Answers.error(
+                    ctx.response(),
+                    ErrorCode.RATE_LIMIT,
+                    "the user writes faster than its token's rate; wait " + waitMs + " ms");
+            return false;
+        }
+        rates.charge(Login.visitor(ctx), records, System.nanoTime());
+        return true;
+    }
+
+    /**
+     * Returns true if the client may write all these records. Otherwise it responds with the reason and returns false.
+     */
+    private static boolean mayWrite(RoutingContext ctx, String name, List<NewRecord> records) {
+        for (NewRecord record : records) {
+            String refusal = Login.visitor(ctx).refusalToWrite(record, name);
+            if (refusal != null) {
+                Answers.refuse(ctx, refusal);
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private void encodeAndWrite(RoutingContext ctx, String name, TopicFinder.Found found, List<NewRecord> records) {
+        TopicImage topic = found.topic();
+        if (topic == null || records.stream().allMatch(record -> record.encode() == null)) {
+            write(ctx, name, found, records);
+            return;
+        }
+        new RecordEncoder(TopicSchemas.of(shared.registry(), topic, Login.visitor(ctx)))
+                .encode(records)
+                .onSuccess(encoded -> {
+                    // Check the permission again, because a token's restriction of keys applies to the encoded keys, as
+                    // they are stored.
+                    if (mayWrite(ctx, name, encoded)) {
+                        write(ctx, name, found, encoded);
+                    }
+                })
+                .onFailure(failure -> {
+                    EncodingException why = EncodingException.of(failure);
+                    Answers.error(ctx.response(), why.code(), why.text());
+                });
+    }
+
+    private void write(RoutingContext ctx, String name, TopicFinder.Found found, List<NewRecord> records) {
+        HttpServerResponse response = ctx.response();
+        TopicImage topic = found.topic();
+        if (topic == null) {
+            Answers.error(response, found.error(), found.text(name));
+            return;
+        }
+        if (!Answers.confirmLogin(ctx)) {
+            return;
+        }
+        List<NewRecord> signed =
+                records.stream().map(Login.visitor(ctx)::withSender).toList();
+        shared.loop().publisher().write(topic, signed).onSuccess(results -> {
+            int status = 200;
+            JsonArray answers = new JsonArray();
+            for (Publisher.Result result : results) {
+                ErrorCode error = result.error();
+                JsonObject answer = new JsonObject().put("partition", result.partition());
+                if (error == null) {
+                    answer.put("offset", result.offset());
+                } else {
+                    answer.put("error", Answers.error(error, result.text()));
+                    status = status == 200 ? error.httpStatus() : status;
+                }
+                answers.add(answer);
+            }
+            int written = (int)
+                    results.stream().filter(result -> result.error() == null).count();
+            shared.loop().metrics().published(written, results.size() - written);
+            Answers.json(response, status, new JsonObject().put("results", answers));
+        });
+    }
+}

@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/**
- * The routes of plain HTTP and server-sent events, with one class for each resource. Start reading at
- * {@link io.tailrace.gateway.routes.HttpSite}.
- */
-@NullMarked
-package io.tailrace.gateway.routes;
-
-import org.jspecify.annotations.NullMarked;

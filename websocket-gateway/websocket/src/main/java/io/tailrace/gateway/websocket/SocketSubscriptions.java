@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.websocket;
+
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.decoding.TopicSchemas;
+import io.tailrace.gateway.frames.SocketWriter;
+import io.tailrace.gateway.login.TokenPolicy;
+import io.tailrace.gateway.loop.LoopDependencies;
+import io.tailrace.gateway.loop.SubscriptionStart;
+import io.tailrace.gateway.loop.TopicFinder;
+import io.tailrace.gateway.presence.Connection;
+import io.tailrace.gateway.session.ClientFrame;
+import io.tailrace.gateway.session.Credit;
+import io.tailrace.gateway.session.ErrorCode;
+import io.tailrace.gateway.session.Filter;
+import io.tailrace.gateway.session.Format;
+import io.tailrace.gateway.session.Pace;
+import io.tailrace.gateway.session.ServerFrame;
+import io.tailrace.gateway.subscription.GroupSubscription;
+import io.tailrace.gateway.subscription.SubscriptionHost;
+import io.tailrace.gateway.wire.View;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/** The plain and consumer-group subscriptions of one WebSocket. {@link ShareMembers} has those of share groups. */
+final class SocketSubscriptions {
+
+    private final LoopDependencies shared;
+    private final SocketWriter writer;
+    private final boolean binary;
+    private final Consumer<ServerFrame> answer;
+    private final Map<Long, SubscriptionHost> hosts = new HashMap<>(2);
+    private final Map<Long, GroupSubscription> groups = new HashMap<>(2);
+    private final Supplier<SocketPresence> presence;
+
+    /** The socket's presence state; null until one of the subscriptions appears in a presence list. */
+    private @Nullable SocketPresence visible;
+
+    /**
+     * The filters that the client asked for, of the subscriptions that a token has narrowed to its keys; null while
+     * there are none.
+     */
+    private @Nullable Map<Long, Filter> wanted;
+
+    /**
+     * Starts without any subscriptions.
+     *
+     * @param binary whether the client accepts binary messages
+     * @param answer sends responses and errors, which are not subject to the client's credit
+     * @param presence supplies the socket's presence state, for subscriptions that appear in presence lists
+     */
+    SocketSubscriptions(
+            LoopDependencies shared,
+            SocketWriter writer,
+            boolean binary,
+            Consumer<ServerFrame> answer,
+            Supplier<SocketPresence> presence) {
+        this.presence = presence;
+        this.shared = shared;
+        this.writer = writer;
+        this.binary = binary;
+        this.answer = answer;
+    }
+
+    int count() {
+        return hosts.size();
+    }
+
+    Stream<Connection.Subscription> describe() {
+        return hosts.entrySet().stream()
+                .map(it -> it.getValue().describe(groups.containsKey(it.getKey()) ? "group" : "records"));
+    }
+
+    boolean has(long id) {
+        return hosts.containsKey(id);
+    }
+
+    /**
+     * Opens a subscription, or sends the client an error. The caller has checked that the subscription's id is not in
+     * use.
+     */
+    void open(ClientFrame.Subscribe frame, Visitor visitor) {
+        long id = frame.id();
+        boolean batches = frame.format() == Format.BATCHES;
+        if (batches && !binary) {
+            refuse(id, ErrorCode.UNSUPPORTED, "batches come in binary messages: ask for tailrace.v1.bin");
+            return;
+        }
+        if (batches && !(frame.filter().isAll() && frame.pace().equals(Pace.ALL))) {
+            refuse(
+                    id,
+                    ErrorCode.UNSUPPORTED,
+                    "batches are not opened here, so there is no filter and no mode for them");
+            return;
+        }
+        TopicFinder.Found found = shared.topics().find(frame.topic(), visitor, AclOperation.READ);
+        TopicImage topic = found.topic();
+        if (topic == null) {
+            refuse(id, found.error(), found.text(frame.topic()));
+            return;
+        }
+        List<Integer> partitions = TopicFinder.partitions(topic, frame.partitions());
+        if (partitions == null) {
+            refuse(id, ErrorCode.UNKNOWN_PARTITION, topic.name() + " has no such partition");
+            return;
+        }
+        Optional<String> refusal = refusal(visitor, topic.name(), frame.group(), batches);
+        if (refusal.isPresent()) {
+            refuse(id, ErrorCode.NOT_AUTHORIZED, refusal.get());
+            return;
+        }
+        Filter filter = visitor.narrowed(frame.filter(), topic.name());
+        if (filter == null) {
+            refuse(id, ErrorCode.NOT_AUTHORIZED, TopicFinder.OTHER_KEYS);
+            return;
+        }
+        if (frame.presence().isPresent() && shared.presence().isFull()) {
+            refuse(id, ErrorCode.LIMIT, SocketPresence.FULL);
+            return;
+        }
+        if (!filter.equals(frame.filter())) {
+            wanted = wanted == null ? new HashMap<>(2) : wanted;
+            wanted.put(id, frame.filter());
+        }
+        String member = frame.presence()
+                .map(data -> appear(id, topic, filter, data, visitor))
+                .orElse("");
+        TopicSchemas schemas =
+                frame.decode().orElse(!binary) ? TopicSchemas.shared(shared.registry(), topic, visitor) : null;
+        View view = batches ? View.STORED : writer.view(filter).decodedBy(schemas);
+        WebSocketOutlet outlet = new WebSocketOutlet(writer, id, topic.id(), view, member, () -> close(id));
+        SubscriptionHost host = new SubscriptionHost(
+                shared.loop(), topic, view, frame.pace(), new Credit(frame.records(), frame.bytes()), outlet);
+        hosts.put(id, host);
+        if (frame.group().isPresent()) {
+            GroupSubscription.Params params =
+                    new GroupSubscription.Params(visitor, frame.group().get(), topic, frame.from());
+            GroupSubscription group = new GroupSubscription(shared.loop(), params, host, outlet);
+            groups.put(id, group);
+            group.start();
+            return;
+        }
+        if (frame.partitions().isEmpty()) {
+            host.follow();
+        }
+        SubscriptionStart.open(shared, topic, partitions, view, frame.from(), host);
+    }
+
+    private String appear(long id, TopicImage topic, Filter filter, String data, Visitor visitor) {
+        SocketPresence here = presence.get();
+        visible = here;
+        return here.appear(id, topic, filter, data, visitor);
+    }
+
+    private static Optional<String> refusal(Visitor visitor, String topic, Optional<String> group, boolean batches) {
+        return group.flatMap(name -> TokenPolicy.refusalToJoin(visitor, name, topic))
+                .or(() -> batches ? TokenPolicy.refusalOfBatches(visitor, topic) : Optional.empty());
+    }
+
+    /**
+     * After a token change, ends the subscriptions that would lose keys or their group. Those for which the new token
+     * opens more keys get these too.
+     */
+    void recheck(Visitor visitor) {
+        new TreeMap<>(hosts).forEach((id, host) -> {
+            Filter shown = host.filter();
+            Filter asked = wanted == null ? shown : wanted.getOrDefault(id, shown);
+            Filter allowed =
+                    visitor.may(AclOperation.READ, host.topic()) ? visitor.narrowed(asked, host.topic()) : null;
+            Optional<String> group = Optional.ofNullable(groups.get(id)).map(GroupSubscription::group);
+            // Stored batches need no check of their own: they have all keys, so any token for keys loses some.
+            Optional<String> refusal = allowed == null || !allowed.hasKeysOf(shown)
+                    ? Optional.of("the new token does not open the same records; subscribe again to what it opens")
+                    : refusal(visitor, host.topic(), group, false);
+            if (refusal.isPresent()) {
+                close(id);
+                refuse(id, ErrorCode.NOT_AUTHORIZED, refusal.get());
+            } else if (allowed != null && !shown.hasKeysOf(allowed)) {
+                host.widen(allowed);
+            }
+        });
+    }
+
+    private void refuse(long id, ErrorCode code, String text) {
+        answer.accept(new ServerFrame.Failed(OptionalLong.of(id), OptionalLong.empty(), code, text));
+    }
+
+    /**
+     * Removes a subscription. It is called when the client unsubscribes, when the topic is deleted, and when the
+     * consumer group rejects the member.
+     */
+    void close(long id) {
+        SubscriptionHost host = hosts.remove(id);
+        if (host != null) {
+            host.close();
+        }
+        if (wanted != null) {
+            wanted.remove(id);
+        }
+        if (visible != null) {
+            visible.vanish(id);
+        }
+        leave(id);
+    }
+
+    private void leave(long id) {
+        GroupSubscription group = groups.remove(id);
+        if (group != null) {
+            group.close();
+        }
+    }
+
+    /** Adds credit. Credit for a subscription that the server has just ended is ignored. */
+    void addCredit(ClientFrame.AddCredit frame) {
+        SubscriptionHost host = hosts.get(frame.id());
+        if (host != null) {
+            host.addCredit(frame.records(), frame.bytes());
+        }
+    }
+
+    void release(ClientFrame.Release frame) {
+        GroupSubscription group = groups.get(frame.id());
+        if (group != null) {
+            group.release(frame.partitions());
+        }
+    }
+
+    void commit(ClientFrame.Commit frame) {
+        GroupSubscription group = groups.get(frame.id());
+        if (group == null) {
+            answer.accept(ServerFrame.Failed.ofRecord(
+                    frame.seq(), ErrorCode.UNKNOWN_SUBSCRIPTION, "no member of a group has id " + frame.id()));
+            return;
+        }
+        group.commit(frame.offsets())
+                .onSuccess(durable -> answer.accept(new ServerFrame.Committed(frame.id(), frame.seq())))
+                .onFailure(failure -> {
+                    Errors error = Errors.forException(failure);
+                    answer.accept(ServerFrame.Failed.ofRecord(
+                            frame.seq(), ErrorCode.of(error), String.valueOf(failure.getMessage())));
+                });
+    }
+
+    /**
+     * Reports the positions of filtered subscriptions to the client. Group members are left out, because they resume at
+     * the group's committed offsets.
+     */
+    void reportPositions() {
+        hosts.forEach((id, host) -> {
+            if (!groups.containsKey(id)) {
+                host.reportPositions();
+            }
+        });
+    }
+
+    /** Called when the socket is writable again, so that the subscriptions resume reading. */
+    void drained() {
+        List.copyOf(hosts.values()).forEach(SubscriptionHost::socketDrained);
+    }
+
+    void close() {
+        List.copyOf(hosts.values()).forEach(SubscriptionHost::close);
+        hosts.clear();
+        List.copyOf(groups.keySet()).forEach(this::leave);
+    }
+}
