@@ -34,7 +34,7 @@ final class ArchiveManualTest {
 
         assertThat(find("]\\(([^):#]+\\.md)", index))
                 .map(link -> Path.of("docs").resolve(link).normalize())
-                .contains(Path.of("README.md"), Path.of("docs/operations/operations.md"))
+                .contains(Path.of("README.md"), Path.of("docs/operations/install.md"))
                 .allMatch(page -> packed.stream().anyMatch(glob -> glob.matches(page)));
     }
 }

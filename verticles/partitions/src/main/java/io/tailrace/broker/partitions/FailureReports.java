@@ -108,7 +108,7 @@ final class FailureReports {
             if (!corrupt.contains(partition)) {
                 LOG.error(
                         "{}: the log is corrupt. It is copied again if another replica is complete; otherwise see"
-                                + " \"Failed disks and corrupt logs\" in docs/operations/operations.md",
+                                + " \"Failed disks and corrupt logs\" in docs/operations/failures.md",
                         partition);
             }
         }
