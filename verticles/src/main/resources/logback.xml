@@ -24,6 +24,8 @@
   <!-- One line with a trace for each attempt to reach a voter that is away, many times a second. -->
   <logger name="org.apache.ratis.server.leader" level="ERROR"/>
   <logger name="com.hazelcast" level="WARN"/>
+  <!-- Hazelcast names the logger of its joiner after our subclass. -->
+  <logger name="io.tailrace.broker.membership.MemberContext" level="WARN"/>
   <!-- Likewise for each attempt to reach a member that is away; that it left is said by the metadata log. -->
   <logger name="com.hazelcast.internal.server.tcp" level="ERROR"/>
   <!-- It logs a stack trace for each ping to a node that is down. FailureDetector names that node once. -->

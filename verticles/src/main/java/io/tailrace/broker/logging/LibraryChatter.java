@@ -29,7 +29,13 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
             "org.apache.ratis.server.impl.FollowerState",
             "org.apache.ratis.server.impl.LeaderElection");
 
-    private static final Pattern PEER_HAS_CLOSED = Pattern.compile("Connection reset|Broken pipe");
+    /** The logger of Hazelcast's joiner. */
+    private static final String JOINER = "io.tailrace.broker.membership.MemberContext$";
+
+    /** These fail while members disagree about who belongs to the cluster, as after a pause. A merge follows. */
+    private static final String MEMBER_OPERATIONS = "com.hazelcast.internal.cluster.impl.operations.";
+
+    private static final Pattern PEER_IS_GONE = Pattern.compile("Connection reset|Connection timed out|Broken pipe");
     private static final Pattern POOL_HAS_STOPPED =
             Pattern.compile("executor terminated|\\[(Terminated|Shutting down),");
 
@@ -55,9 +61,11 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
             return false;
         }
         String logger = event.getLoggerName();
-        if (logger.startsWith("com.hazelcast.")) {
+        if (logger.startsWith("com.hazelcast.") || logger.startsWith(JOINER)) {
             // Hazelcast only gives hints. If it cannot start or join, it logs an error, and MemberKeeper a warning.
-            return event.getLevel().equals(Level.WARN) || hasCause(event, LibraryChatter::isLateTask);
+            return event.getLevel().equals(Level.WARN)
+                    || logger.startsWith(MEMBER_OPERATIONS)
+                    || hasCause(event, LibraryChatter::isLateTask);
         }
         if (logger.startsWith("org.apache.ratis.")) {
             return event.getThrowableProxy() == null
@@ -72,7 +80,9 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
         return switch (event.getLoggerName()) {
             // The event bus sets no exception handler on its sockets.
             case "io.vertx.core.net.impl.ConnectionBase" ->
-                PEER_HAS_CLOSED.matcher(message).find();
+                PEER_IS_GONE.matcher(message).find();
+            // It names the silent node only by a random id.
+            case "io.vertx.core.eventbus.impl.clustered.OutboundConnection" -> message.startsWith("No pong from server");
             // A request has reached a part of the node that is stopping. Its sender has a timeout.
             case "io.vertx.core.eventbus.impl.MessageConsumerImpl" ->
                 message.startsWith("Discarding message since the consumer is not registered");

@@ -123,6 +123,12 @@ final class NodeLogTest {
         stopped.close();
         context.getLogger("com.hazelcast.internal.cluster.impl.MembershipManager")
                 .warn("Member is suspected to be dead");
+        context.getLogger("io.tailrace.broker.membership.MemberContext$1").warn("is merging");
+        context.getLogger("io.tailrace.broker.membership.MemberContext$1").info("is added to the blacklist");
+        context.getLogger("com.hazelcast.internal.cluster.impl.operations.FetchMembersViewOp")
+                .error("claims mastership", new IllegalArgumentException());
+        context.getLogger("io.vertx.core.eventbus.impl.clustered.OutboundConnection")
+                .warn("No pong from server 9129efb0 - will consider it dead");
         context.getLogger(DIVISION).warn("Lost leadership on term: 1");
         context.getLogger(DIVISION).error("Failed appendEntries", new ServerNotReadyException("CLOSING"));
         context.getLogger(CONNECTION).error("recvAddress(..) failed with error(-104): Connection reset by peer");
@@ -137,7 +143,7 @@ final class NodeLogTest {
 
         root().setLevel(Level.DEBUG);
         logChatter();
-        assertThat(lines()).hasSize(5).allMatch(line -> line.contains("\"level\":\"DEBUG\""));
+        assertThat(lines()).hasSize(8).allMatch(line -> line.contains("\"level\":\"DEBUG\""));
         assertThat(NodeLog.recentLines(context)).contains("");
     }
 

@@ -4,6 +4,7 @@ package io.tailrace.broker.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.command.Bundle;
 import io.tailrace.broker.tools.KafkaTools;
 import io.tailrace.support.Golden;
 import java.nio.file.Files;
@@ -33,7 +34,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Ordinary operations on a cluster, which a stock producer and consumer must not notice. Every node is restarted in turn, and one
- * is added. Another's partitions move to it with Apache Kafka's own tool and a throttle, and that node is removed.
+ * is added. Another's partitions move to it with Apache Kafka's own tool and a throttle, and that node is removed. At the end all nodes stop
+ * together. None of this may log a warning.
  *
  * <p>Small in the build; {@code bin/chaos rolling --nodes 5 --partitions 2000} for more.
  */
@@ -86,6 +88,8 @@ class RollingIT {
                 System.out.println(
                         "rolling: " + load.acknowledgements() + " records acknowledged and read, none missed");
             }
+            cluster.stopTogether(IntStream.rangeClosed(1, NODES + 1).toArray()).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            QuietLogs.assertQuiet(cluster);
         }
     }
 
@@ -158,6 +162,7 @@ class RollingIT {
     private void shrink(RollingLoad load) throws Exception {
         timed("node " + LEAVING + " taken out", load, () -> {
             cluster.stop(LEAVING);
+            cluster.eventually(PATIENCE, this::assertBundleLacksStoppedNode);
             get(admin.unregisterBroker(LEAVING).all());
             cluster.eventually(
                     PATIENCE, () -> assertThat(get(admin.describeCluster().nodes()))
@@ -167,6 +172,15 @@ class RollingIT {
             awaitWhole();
         });
         awaitProgress(load);
+    }
+
+    private void assertBundleLacksStoppedNode() throws Exception {
+        Files.deleteIfExists(dir.resolve("bundle.zip"));
+        Bundle bundle = Bundle.collect(cluster.address(NODES), dir.resolve("bundle.zip"));
+        assertThat(bundle.command().code()).isEqualTo(1);
+        assertThat(bundle.command().complaints()).contains("\n  node " + LEAVING + ": ");
+        assertThat(bundle.files().get("summary.txt")).contains("\n  node " + LEAVING + ": ");
+        assertThat(bundle.files()).containsKeys("node-" + NODES + "/log.txt", "node-" + (NODES + 1) + "/threads.txt");
     }
 
     /** All that the leaving node has, on {@code coming} instead. */

@@ -143,6 +143,7 @@ class ScalingIT {
                 cluster.stop(3);
                 awaitProgress(load);
                 awaitStream();
+                QuietLogs.assertQuiet(cluster);
                 cluster.kill(STATELESS);
                 awaitProgress(load);
                 awaitAll(load);
