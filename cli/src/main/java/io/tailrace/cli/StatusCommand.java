@@ -100,8 +100,8 @@ final class StatusCommand {
 
     private static String nodes(ClusterHealth health) {
         Map<Integer, String> states = health.states();
-        long up = states.values().stream().filter("up"::equals).count();
-        StringBuilder text = new StringBuilder(up + " of " + states.size() + " up");
+        int responding = states.size() - health.silent().size();
+        StringBuilder text = new StringBuilder(responding + " of " + states.size() + " responding");
         states.forEach((node, state) -> text.append(state.equals("up") ? "" : "; node " + node + ": " + state));
         return text.toString();
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import io.tailrace.protocol.time.SteadyClock;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.api.config.CommandConfigsApi;
 import io.tailrace.broker.backup.BackupDependencies;
@@ -40,6 +41,7 @@ final class BackupDeployment implements CommandConfigsApi.Resource, BackupCopy {
     private final Vertx vertx;
     private final MarkerGate markers;
     private final Optional<BackupVerticle> verticle;
+    private volatile long startedMs = SteadyClock.nowMs();
 
     BackupDeployment(
             Vertx vertx, BrokerConfig config, Bus bus, NodeMetadata metadata, NodeApis nodes, TieringStatus tiering) {
@@ -64,14 +66,11 @@ final class BackupDeployment implements CommandConfigsApi.Resource, BackupCopy {
                                 lost)));
     }
 
-    /** Gives only their number, because their texts name the store, which needs the right to describe settings. */
     List<Problem> problems() {
-        int count = verticle.map(it -> it.status().problemCount(System.currentTimeMillis()))
-                .orElse(0);
-        return count == 0
-                ? List.of()
-                : List.of(ProblemCode.BACKUP_FAILING.inCluster(
-                        "the backup is overdue or incomplete; problems: " + count));
+        return verticle.flatMap(it -> it.status().failure(System.currentTimeMillis(), SteadyClock.nowMs() - startedMs))
+                .map(ProblemCode.BACKUP_FAILING::inCluster)
+                .stream()
+                .toList();
     }
 
     /** For the transaction coordinators of the node. */
@@ -81,6 +80,7 @@ final class BackupDeployment implements CommandConfigsApi.Resource, BackupCopy {
 
     /** @param deployed takes the id of the verticle */
     Future<?> start(MeterRegistry meters, Consumer<String> deployed) {
+        startedMs = SteadyClock.nowMs();
         BackupMeters.register(meters, () -> verticle.map(BackupVerticle::status));
         return verticle.isEmpty()
                 ? Future.succeededFuture()

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.BrokerImage;
+import io.tailrace.broker.health.HealthMonitor.Registration;
+import io.tailrace.protocol.time.SteadyClock;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.health.HealthMonitor;
 import io.tailrace.broker.health.HealthQueries;
@@ -46,6 +50,7 @@ final class HealthDeployment implements HealthSources {
     private final NodeApis nodes;
     private final List<Supplier<List<Problem>>> parts = new CopyOnWriteArrayList<>();
 
+    private volatile @Nullable Registration registration;
     private volatile @Nullable DiskSpace space;
     private volatile @Nullable HealthMonitor monitor;
     private volatile @Nullable HealthQueries queries;
@@ -56,6 +61,20 @@ final class HealthDeployment implements HealthSources {
         this.metadata = metadata;
         this.nodes = nodes;
         watch(metadata.detector()::problems);
+        metadata.view().onChange(this::noteRegistration);
+    }
+
+    private void noteRegistration(ClusterImage image) {
+        if (registration == null) {
+            BrokerImage self = image.brokers().get(config.node().id());
+            if (self != null && self.incarnationId().equals(metadata.incarnationId())) {
+                registration = now();
+            }
+        }
+    }
+
+    private Registration now() {
+        return new Registration(SteadyClock.nowMs(), term());
     }
 
     /** Adds a source of problems, which must be thread-safe and must not block. */
@@ -79,7 +98,7 @@ final class HealthDeployment implements HealthSources {
         watch(ProblemCode.DISK_FULL, disks::shortages);
         int nodeId = config.node().id();
         return HealthMonitor.start(
-                        vertx, nodeId, metadata.view(), this, config.metadata().dir())
+                        vertx, nodeId, metadata.view(), this, Objects.requireNonNullElseGet(registration, this::now), config.metadata().dir())
                 .onSuccess(started -> {
                     metadata.detector().onChange(started::changed);
                     queries = new HealthQueries(vertx, nodeId, metadata.view(), nodes, this, started);

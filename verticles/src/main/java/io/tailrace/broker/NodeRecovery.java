@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import io.tailrace.broker.health.HealthMonitor;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.controller.MetaProperties;
 import io.tailrace.broker.peer.PeerAddress;
@@ -17,6 +20,8 @@ import java.util.Set;
  * in which it is the only voter. The others give up theirs, and join it. No log of a partition changes.
  */
 public final class NodeRecovery {
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeRecovery.class);
 
     private final BrokerConfig config;
     private final FoundStorage found;
@@ -60,7 +65,16 @@ public final class NodeRecovery {
                 found.log().seed(next, Recovery.of(last.image(), Set.copyOf(survivors)), last.position(), self());
             }
             found.log().enter(next);
+            storeEvent(next.recoveries(), survivors);
         });
+    }
+
+    private void storeEvent(int number, List<Integer> survivors) {
+        try {
+            HealthMonitor.storeRecovery(found.log().dir(), config.node().id(), number, survivors);
+        } catch (IOException failure) {
+            LOG.warn("the recovery is complete, but tailrace events will not show it: {}", failure.toString());
+        }
     }
 
     private Voter self() throws IOException {

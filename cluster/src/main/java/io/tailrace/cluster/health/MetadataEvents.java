@@ -50,17 +50,24 @@ public final class MetadataEvents {
         this.summary = new ChangeSummary(nodeId);
     }
 
+    /** Returns the newest image whose events have been reported. */
+    public ClusterImage image() {
+        return last;
+    }
+
     /**
      * Reports this node's start, and the controller that it has found.
      *
      * @param term that of the metadata log
      * @param earlier the events that this node has recorded before
+     * @param registeredMs when this node registered, which precedes all that other nodes report about its new process
+     * @param electedMs when this node first saw the controller of this term
      */
-    public void started(long term, List<ClusterEvent> earlier, long timeMs) {
-        emitOwn(STARTED, "has started", timeMs);
+    public void started(long term, List<ClusterEvent> earlier, long registeredMs, long electedMs) {
+        emitOwn(STARTED, "has started", registeredMs);
         if (earlier.stream()
                 .noneMatch(it -> it.type().equals(ELECTED) && it.origin().first() == term)) {
-            elected(term, timeMs);
+            elected(term, electedMs);
         }
     }
 
@@ -115,13 +122,10 @@ public final class MetadataEvents {
         BrokerImage old = before.brokers().get(node);
         BrokerImage now = Objects.requireNonNull(last.brokers().get(node));
         if (old == null || !old.incarnationId().equals(now.incarnationId())) {
-            emit(
-                    timeMs,
-                    processOf(now),
-                    STARTED,
-                    Severity.INFO,
-                    node,
-                    old == null ? "has joined the cluster" : "has started");
+            emit(timeMs, processOf(now), STARTED, Severity.INFO, node, "has started");
+            if (old == null) {
+                emit(timeMs, processOf(now), "node-joined", Severity.INFO, node, "has joined the cluster");
+            }
         } else if (now.leaving() && !old.leaving() && node != nodeId) {
             emit(timeMs, processOf(now), STOPPING, Severity.INFO, node, "is stopping");
         }

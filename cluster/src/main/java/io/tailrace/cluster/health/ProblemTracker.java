@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.health;
 
+import java.util.Collection;
 import io.tailrace.protocol.health.ClusterEvent;
 import io.tailrace.protocol.health.ClusterEvent.Origin;
 import io.tailrace.protocol.health.Problem;
@@ -23,7 +24,6 @@ public final class ProblemTracker {
 
     public ProblemTracker(int nodeId, Consumer<ClusterEvent> events) {
         this.nodeId = nodeId;
-
         this.events = events;
     }
 
@@ -37,9 +37,7 @@ public final class ProblemTracker {
         });
         for (Problem problem : open.values()) {
             if (!now.containsKey(problem.key())) {
-                String where = problem.node() == Problem.NO_NODE ? "" : " for node " + problem.node();
-                String message = problem.code() + " has ended" + where + ", after "
-                        + Math.max(0, timeMs - problem.sinceMs()) / 1_000 + " s";
+                String message = describeEnd(problem, now.values(), timeMs);
                 emit(problem, timeMs, origin, "problem-ended", Severity.INFO, message);
             }
         }
@@ -57,6 +55,22 @@ public final class ProblemTracker {
         open = now;
         version = imageVersion;
         return List.copyOf(now.values());
+    }
+
+    private String describeEnd(Problem problem, Collection<Problem> remaining, long timeMs) {
+        if (problem.node() == Problem.NO_NODE) {
+            return problem.code() + " has ended"; // this node may have missed its start, so it gives no duration
+        }
+        for (Problem next : remaining) {
+            boolean replaces = (next.is(ProblemCode.NODE_DOWN) && next.node() == problem.node())
+                    || next.is(ProblemCode.NO_CONTROLLER);
+            if (problem.is(ProblemCode.NODE_UNREACHABLE) && replaces) {
+                return problem.code() + " of node " + problem.node() + " has turned into " + next.code() + " of node "
+                        + next.node();
+            }
+        }
+        return problem.code() + " has ended for node " + problem.node() + ", after "
+                + Math.max(0, timeMs - problem.sinceMs()) / 1_000 + " s";
     }
 
     private void emit(Problem problem, long timeMs, Origin origin, String type, Severity severity, String message) {

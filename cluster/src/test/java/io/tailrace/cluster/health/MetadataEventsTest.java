@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.health;
 
+import io.tailrace.protocol.health.ProblemCode;
+import io.tailrace.protocol.health.FenceReason;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.metadata.ClusterImage;
@@ -112,6 +114,19 @@ class MetadataEventsTest {
     }
 
     @Test
+    void aNewNodeStartsBeforeItJoinsAndBecomesActive() {
+        long registeredMs = nowMs;
+        apply(new BrokerRegistered(4, 9, new Uuid(9, 4), List.of(), Optional.empty(), true));
+        apply(new BrokerFencingChanged(4, 9, false));
+        witness(4, events).started(2, List.of(), registeredMs, nowMs);
+
+        assertThat(EventHistory.merge(events, List.of(), 100).events())
+                .filteredOn(it -> it.node() == 4)
+                .extracting(ClusterEvent::type)
+                .containsExactly("node-started", "node-joined", "node-active");
+    }
+
+    @Test
     void aCleanStopIsNoFailure() {
         apply(new BrokerLeaving(3, 3));
         apply(new BrokerFencingChanged(3, 3, true));
@@ -157,7 +172,30 @@ class MetadataEventsTest {
                 .extracting(ClusterEvent::message)
                 .containsExactly(
                         "under-replicated has begun: 10000 partitions of orders have replicas that are not in sync; out of sync: node 3",
-                        "under-replicated has ended, after 4 s");
+                        "under-replicated has ended");
+    }
+
+    @Test
+    void anUnreachableNodeThatIsFencedIsNotReportedAsRecovered() {
+        ProblemTracker tracker = new ProblemTracker(1, events::add);
+        tracker.update(List.of(ProblemCode.NODE_UNREACHABLE.at(3, "")), 1, 5_000);
+        tracker.update(List.of(ProblemCode.NODE_DOWN.at(3, "")), 2, 6_000);
+        assertThat(events.getLast().message()).isEqualTo("node-unreachable of node 3 has turned into node-down of node 3");
+    }
+
+    @Test
+    void aFenceHasTheEarliestTimeAndTheMostPreciseReason() {
+        MetadataEvents unaware = new MetadataEvents(2, image, node -> FenceReason.UNKNOWN.clause(), events::add);
+        apply(new BrokerFencingChanged(3, 3, true));
+        unaware.apply(image, 2, 7, nowMs);
+
+        List<ClusterEvent> merged = EventHistory.merge(events, List.of(), 100).events();
+        assertThat(merged)
+                .extracting(it -> it.timeMs() + " " + it.message())
+                .containsExactly("7 node 3 is fenced, because its process has ended");
+        assertThat(EventHistory.isAmong(merged.getFirst(), List.of(events.getLast())))
+                .as("a command that follows the events prints it once")
+                .isTrue();
     }
 
     private List<Problem> problems() {

@@ -47,6 +47,13 @@ public record ClusterEvent(
                 && code.equals(other.code);
     }
 
+    /** Returns this event with the message of a copy, if that one knows the reason better. */
+    ClusterEvent refinedBy(ClusterEvent copy) {
+        return FenceReason.isMorePrecise(copy.message, message)
+                ? new ClusterEvent(timeMs, witness, origin, type, severity, node, code, copy.message)
+                : this;
+    }
+
     public Map<String, @Nullable Object> toJson() {
         Map<String, @Nullable Object> json = new LinkedHashMap<>();
         json.put("timeMs", timeMs);

@@ -49,14 +49,18 @@ public final class ClusterHealth {
         reports.values().stream()
                 .filter(report -> report.isCurrent() || !view.isCurrent())
                 .forEach(report -> addAll(report, it -> it.is(NODE_UNREACHABLE)));
-        // A node that has restarted has not seen the start of a problem.
         reports.values().stream()
                 .filter(NodeReport::isCurrent)
                 .flatMap(report -> report.problems().stream())
-                .forEach(seen -> problems.computeIfPresent(
-                        seen.key(), (key, it) -> it.since(Math.min(it.sinceMs(), seen.sinceMs()))));
+                .forEach(seen -> problems.computeIfPresent(seen.key(), (key, it) -> combine(it, seen)));
         view.nodes().forEach(this::keepCause);
         checkMajority();
+    }
+
+    /** A node may have missed the reason for a problem, or its start if it has restarted. */
+    private static Problem combine(Problem one, Problem other) {
+        return (FenceReason.isMorePrecise(other.message(), one.message()) ? other : one)
+                .since(Math.min(one.sinceMs(), other.sinceMs()));
     }
 
     private void addAll(NodeReport report, Predicate<Problem> which) {

@@ -25,14 +25,20 @@ public record EventHistory(List<ClusterEvent> events, List<Integer> missing) {
     public static EventHistory merge(List<ClusterEvent> all, List<Integer> missing, int limit) {
         List<ClusterEvent> sorted = new ArrayList<>(all);
         sorted.sort(Comparator.comparingLong(ClusterEvent::timeMs));
-        Map<String, List<ClusterEvent>> byKind = new HashMap<>();
+        Map<String, List<Integer>> positionsByKind = new HashMap<>();
         List<ClusterEvent> kept = new ArrayList<>();
         for (ClusterEvent event : sorted) {
-            List<ClusterEvent> similar =
-                    byKind.computeIfAbsent(event.type() + event.code() + event.node(), first -> new ArrayList<>());
-            if (!isAmong(event, similar)) {
-                similar.add(event);
+            List<Integer> similar = positionsByKind.computeIfAbsent(
+                    event.type() + event.code() + event.node(), first -> new ArrayList<>());
+            int index = similar.size() - 1;
+            while (index >= 0 && !isSame(event, kept.get(similar.get(index)))) {
+                index--;
+            }
+            if (index < 0) {
+                similar.add(kept.size());
                 kept.add(event);
+            } else {
+                kept.set(similar.get(index), kept.get(similar.get(index)).refinedBy(event));
             }
         }
         return new EventHistory(List.copyOf(kept.subList(Math.max(0, kept.size() - limit), kept.size())), missing);
@@ -41,11 +47,16 @@ public record EventHistory(List<ClusterEvent> events, List<Integer> missing) {
     /** Returns true if the list has the event or a copy of it. It searches from the end, where copies mostly are. */
     public static boolean isAmong(ClusterEvent event, List<ClusterEvent> known) {
         for (int i = known.size() - 1; i >= 0; i--) {
-            if (event.isCopyOf(known.get(i)) || event.equals(known.get(i))) {
+            if (isSame(event, known.get(i))) {
                 return true;
             }
         }
         return false;
+    }
+
+    /** The messages may differ, because a merge can refine them. */
+    private static boolean isSame(ClusterEvent one, ClusterEvent other) {
+        return one.isCopyOf(other) || one.refinedBy(other).equals(other.refinedBy(one));
     }
 
     public Map<String, Object> toJson() {

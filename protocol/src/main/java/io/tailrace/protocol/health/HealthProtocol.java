@@ -33,7 +33,7 @@ public final class HealthProtocol {
     public enum Subject {
         /** The age of the node's metadata. */
         AGE,
-        /** That age, and the state of each node. */
+        /** The age of the node's metadata, and the state of each node. */
         STATES,
         /** The node's own report. */
         OWN_REPORT,
@@ -42,7 +42,7 @@ public final class HealthProtocol {
         OWN_EVENTS,
         EVENTS;
 
-        /** Returns true if it only qualifies Kafka's Metadata response, which needs no right either. */
+        /** Returns true if every client may ask for it, because it only says how reliable a Metadata response is. */
         public boolean isPublic() {
             return this == AGE || this == STATES;
         }

@@ -59,6 +59,15 @@ class ClusterHealthTest {
     }
 
     @Test
+    void theMostPreciseReasonForAFenceCounts() {
+        NodeReport unaware = current(1, NODE_DOWN.at(3, FenceReason.UNKNOWN.clause()));
+        NodeReport aware = current(2, NODE_DOWN.at(3, FenceReason.ENDED.clause()));
+        for (ClusterHealth health : List.of(health(unaware, aware), health(aware, unaware))) {
+            assertThat(health.problems()).extracting(Problem::message).containsExactly("its process has ended");
+        }
+    }
+
+    @Test
     void aDemotedNodeDescribesItsOwnProblem() {
         ClusterHealth health =
                 health(current(1, DISK_SLOW.at(3, "vague")), current(2), current(3, DISK_SLOW.at(3, "exact")));

@@ -337,7 +337,7 @@ class CommandsIT {
 
     @Test
     void theStatusIsHealthyAndTheEventsBeginWithTheStart() {
-        assertThat(done("status")).contains("Status:      healthy", "Nodes:       1 of 1 up");
+        assertThat(done("status")).contains("Status:      healthy", "Nodes:       1 of 1 responding");
         assertThat(done("events", "--since", "earliest").getFirst()).endsWith("info      node 1 has started");
         assertThat(done("events", "-n", "1", "--json"))
                 .singleElement()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.node;
 
+import io.tailrace.broker.command.TypedLine;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -61,6 +62,11 @@ final class RecoveryIT {
             awaitThreeInSync();
             ledger.write();
             ledger.assertComplete();
+            cluster.eventually(() -> assertThat(TypedLine.run(cluster.address(3), new byte[0], "events", "--since", "earliest").lines())
+                    .filteredOn(line -> line.contains("was recovered"))
+                    .satisfiesExactly(
+                            first -> assertThat(first).contains("from node 1 (recovery 1)"),
+                            second -> assertThat(second).contains("from node 2, node 1 (recovery 2)")));
         }
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup;
 
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
 import io.tailrace.broker.backup.format.Incident;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
@@ -132,11 +134,36 @@ public final class BackupStatus {
         return problems(state, metadata.image(), nowMs).size();
     }
 
+    /**
+     * Returns how the backup fails, if it does. The text does not name the store, which needs the right to describe
+     * settings. A node that has just started first waits for a restore point, as long as it would for any later one.
+     *
+     * @param runningMs the time since this node's backup started
+     */
+    public Optional<String> failure(long nowMs, long runningMs) {
+        BackupState known = state;
+        if (!known.faults().isEmpty() || incidents(known, metadata.image()).anyMatch(Incident::isProblem)) {
+            return Optional.of("the backup has lost or missed data");
+        }
+        if (known.lastWholeMs() == 0) {
+            return isOverdue(runningMs)
+                    ? Optional.of("the backup has made no complete restore point, or cannot read its store")
+                    : Optional.empty();
+        }
+        return isOverdue(ageMs(known, nowMs))
+                ? Optional.of("the backup has made no complete restore point since "
+                        + Instant.ofEpochMilli(known.lastWholeMs()).truncatedTo(ChronoUnit.SECONDS))
+                : Optional.empty();
+    }
+
+    private long ageMs(BackupState known, long nowMs) {
+        // After the clock was set back, the newest point has a time in the future.
+        return Math.max(nowMs - known.lastWholeMs(), steadyClock.getAsLong() - progressMs);
+    }
+
     private List<String> problems(BackupState known, ClusterImage image, long nowMs) {
         Set<String> problems = new LinkedHashSet<>(known.faults());
-        // After the clock was set back, the newest point has a time in the future.
-        long ageMs = Math.max(nowMs - known.lastWholeMs(), steadyClock.getAsLong() - progressMs);
-        if (known.lastPointMs() == 0 || isOverdue(ageMs)) {
+        if (known.lastPointMs() == 0 || isOverdue(ageMs(known, nowMs))) {
             problems.add(known.problem().isEmpty() ? describeMissingReport(image) : known.problem());
         }
         incidents(known, image)

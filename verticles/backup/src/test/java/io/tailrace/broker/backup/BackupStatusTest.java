@@ -108,6 +108,21 @@ final class BackupStatusTest {
     }
 
     @Test
+    void failsOnlyWhenAPointIsOverdueOrDataIsLost() {
+        BackupStatus status = new BackupStatus(ModelCluster.rules(HOUR_MS, 0), new NoMetadata(), () -> steadyMs);
+        assertThat(status.failure(nowMs, 0)).isEmpty();
+        assertThat(status.failure(nowMs, HOUR_MS)).get().asString().contains("no complete restore point, or");
+
+        status.state(cluster.state);
+        long pointMs = cluster.state.lastPointMs();
+        assertThat(status.failure(pointMs, HOUR_MS)).isEmpty();
+        assertThat(status.failure(pointMs + HOUR_MS, 0)).get().asString().contains("no complete restore point since");
+
+        status.state(cluster.state.lost("the store has disappeared"));
+        assertThat(status.failure(pointMs, 0)).hasValue("the backup has lost or missed data");
+    }
+
+    @Test
     void nothingIsVerifiedBeforeTheFirstPoint() {
         BackupStatus status = new BackupStatus(ModelCluster.rules(HOUR_MS, 0), new NoMetadata(), () -> steadyMs);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.controller;
 
+import io.tailrace.protocol.health.FenceReason;
 import io.tailrace.broker.nodes.NodeChannel;
 import io.tailrace.broker.time.Metronome;
 import io.tailrace.cluster.bus.Addresses;
@@ -215,7 +216,8 @@ public final class FailureDetector implements Lease {
         } else if (lostMs() > 0) {
             problems.add(ProblemCode.NO_CONTROLLER.at(
                     nodeId,
-                    self + " has no lease, because it cannot reach the controller and a majority of the voters"));
+                    self + " has no lease, because it cannot reach the controller and a majority of the voters"
+                            + (silent.isEmpty() ? "" : " (no answer from " + ClusterHealth.names(silent) + ")")));
         }
         demotion.ifPresent(it -> {
             String detail = it == Demotion.SLOW_DISK
@@ -271,11 +273,13 @@ public final class FailureDetector implements Lease {
     /** Returns the likely reason why a node is fenced, as a clause. */
     public String describeSilence(int node) {
         if (hasEnded(node)) {
-            return "its process has ended";
+            return FenceReason.ENDED.clause();
         }
-        return hasCurrentEpoch(node, withdrawnEpochs)
-                ? "its disk does not respond"
-                : "it is silent: it hangs, is cut off, or its machine is down";
+        if (hasCurrentEpoch(node, withdrawnEpochs)) {
+            return FenceReason.HUNG_DISK.clause();
+        }
+        // Only the controller has a connection to every voter, and would have noticed the end of the process.
+        return (images.image().controllerId() == nodeId ? FenceReason.SILENT : FenceReason.UNKNOWN).clause();
     }
 
     /** Returns the report for the next heartbeat. */

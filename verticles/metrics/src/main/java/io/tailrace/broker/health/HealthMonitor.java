@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.health;
 
+import io.tailrace.protocol.health.ClusterEvent.Origin;
+import io.tailrace.protocol.health.ClusterHealth;
+import java.io.IOException;
 import io.tailrace.broker.time.Metronome;
 import io.tailrace.cluster.health.ClusterProblems;
 import io.tailrace.cluster.health.MetadataEvents;
@@ -56,6 +59,14 @@ public final class HealthMonitor {
             ProblemCode.CERTIFICATE_EXPIRING,
             ProblemCode.CERTIFICATE_EXPIRED);
 
+    /**
+     * The moment at which a node saw its own registration, which is some time before its monitor starts.
+     *
+     * @param steadyMs the steady clock
+     * @param term that of the metadata log
+     */
+    public record Registration(long steadyMs, long term) {}
+
     private final Vertx vertx;
     private final Context context;
     private final int nodeId;
@@ -93,14 +104,43 @@ public final class HealthMonitor {
      * @param directory where the events are stored
      */
     public static Future<HealthMonitor> start(
-            Vertx vertx, int nodeId, MetadataView metadata, HealthSources sources, Path directory) {
+            Vertx vertx, int nodeId, MetadataView metadata, HealthSources sources, Registration registration, Path directory) {
         Context context = ((VertxInternal) vertx).createEventLoopContext();
         EventLog log = new EventLog(context, directory);
-        return log.load().map(loaded -> new HealthMonitor(vertx, context, nodeId, metadata, sources, log).begin());
+        return log.load().map(loaded -> new HealthMonitor(vertx, context, nodeId, metadata, sources, log).begin(registration));
     }
 
-    private synchronized HealthMonitor begin() {
-        changes.started(sources.term(), log.newest(EventHistory.MAX_EVENTS), System.currentTimeMillis());
+    /**
+     * Adds a recovery from a lost majority to the events of a stopped node. It blocks.
+     *
+     * @param number identifies the recovery, so that the events of several survivors become one
+     */
+    public static void storeRecovery(Path directory, int nodeId, int number, List<Integer> survivors) throws IOException {
+        ClusterEvent event = new ClusterEvent(
+                System.currentTimeMillis(),
+                nodeId,
+                new Origin(number, number),
+                "cluster-recovered",
+                Severity.WARNING,
+                Problem.NO_NODE,
+                "",
+                "the cluster was recovered from " + ClusterHealth.names(survivors) + " (recovery " + number
+                        + "); changes that only other nodes had are lost");
+        EventFile file = new EventFile(directory);
+        List<ClusterEvent> all = new ArrayList<>(file.read());
+        all.add(event);
+        file.write(List.of(event), all);
+    }
+
+    private synchronized HealthMonitor begin(Registration registration) {
+        long timeMs = System.currentTimeMillis();
+        long registeredMs = timeMs - (SteadyClock.nowMs() - registration.steadyMs());
+        long term = sources.term();
+        changes.started(
+                term,
+                log.newest(EventHistory.MAX_EVENTS),
+                registeredMs,
+                term == registration.term() ? registeredMs : timeMs);
         metadata.onChange(this::onImage);
         onImage(metadata.image());
         timerId = Metronome.setPeriodic(vertx, INTERVAL_MS, this::tick);
@@ -153,7 +193,8 @@ public final class HealthMonitor {
     }
 
     private synchronized NodeReport check() {
-        ClusterImage image = metadata.image();
+        // With a newer image, a problem would get its event before the change that has caused it.
+        ClusterImage image = changes.image();
         List<Integer> voters = metadata.voters();
         List<Problem> found = new ArrayList<>(sources.problems());
         found.addAll(clusterProblems.find(nodeId, image, voters, metadata.moves(), sources.minInSync()));

@@ -38,7 +38,7 @@ public final class HealthQueries {
     private final HealthSources sources;
     private final HealthMonitor monitor;
 
-    /** Requests share the running survey, because some of them need no right. */
+    /** Concurrent requests share one survey. Any client may ask for the states, and must not be able to multiply the load. */
     private Future<List<NodeReport>> survey = Future.succeededFuture(List.of());
 
     public HealthQueries(
