@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
-import io.tailrace.protocol.time.SteadyClock;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.api.config.CommandConfigsApi;
 import io.tailrace.broker.backup.BackupDependencies;
@@ -22,6 +21,7 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.protocol.BackupProtocol;
 import io.tailrace.protocol.health.Problem;
 import io.tailrace.protocol.health.ProblemCode;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -67,7 +67,8 @@ final class BackupDeployment implements CommandConfigsApi.Resource, BackupCopy {
     }
 
     List<Problem> problems() {
-        return verticle.flatMap(it -> it.status().failure(System.currentTimeMillis(), SteadyClock.nowMs() - startedMs))
+        return verticle
+                .flatMap(it -> it.status().failure(System.currentTimeMillis(), SteadyClock.nowMs() - startedMs))
                 .map(ProblemCode.BACKUP_FAILING::inCluster)
                 .stream()
                 .toList();

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
-import io.tailrace.cluster.metadata.ClusterImage;
-import io.tailrace.cluster.metadata.BrokerImage;
-import io.tailrace.broker.health.HealthMonitor.Registration;
-import io.tailrace.protocol.time.SteadyClock;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.health.HealthMonitor;
+import io.tailrace.broker.health.HealthMonitor.Registration;
 import io.tailrace.broker.health.HealthQueries;
 import io.tailrace.broker.health.HealthSources;
 import io.tailrace.broker.nodes.NodeApis;
+import io.tailrace.cluster.metadata.BrokerImage;
+import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.gateway.http.NotReadyException;
 import io.tailrace.protocol.health.HealthProtocol;
 import io.tailrace.protocol.health.Problem;
 import io.tailrace.protocol.health.ProblemCode;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.EnumSet;
@@ -98,7 +98,12 @@ final class HealthDeployment implements HealthSources {
         watch(ProblemCode.DISK_FULL, disks::shortages);
         int nodeId = config.node().id();
         return HealthMonitor.start(
-                        vertx, nodeId, metadata.view(), this, Objects.requireNonNullElseGet(registration, this::now), config.metadata().dir())
+                        vertx,
+                        nodeId,
+                        metadata.view(),
+                        this,
+                        Objects.requireNonNullElseGet(registration, this::now),
+                        config.metadata().dir())
                 .onSuccess(started -> {
                     metadata.detector().onChange(started::changed);
                     queries = new HealthQueries(vertx, nodeId, metadata.view(), nodes, this, started);

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import io.tailrace.broker.health.HealthMonitor;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.controller.MetaProperties;
+import io.tailrace.broker.health.HealthMonitor;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.quorum.Lineage;
 import io.tailrace.broker.quorum.QuorumConfig.Voter;
@@ -14,6 +12,8 @@ import io.tailrace.cluster.controller.Recovery;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Moves a stopped node into the history that a recovery begins. The first survivor gets a new metadata log, made from its old one,

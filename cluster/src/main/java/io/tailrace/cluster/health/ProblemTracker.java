@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.health;
 
-import java.util.Collection;
 import io.tailrace.protocol.health.ClusterEvent;
 import io.tailrace.protocol.health.ClusterEvent.Origin;
 import io.tailrace.protocol.health.Problem;
 import io.tailrace.protocol.health.ProblemCode;
 import io.tailrace.protocol.health.Severity;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

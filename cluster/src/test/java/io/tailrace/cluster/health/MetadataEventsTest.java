@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.health;
 
-import io.tailrace.protocol.health.ProblemCode;
-import io.tailrace.protocol.health.FenceReason;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.metadata.ClusterImage;
@@ -19,7 +17,9 @@ import io.tailrace.cluster.metadata.MetadataRecord.TopicCreated;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.protocol.health.ClusterEvent;
 import io.tailrace.protocol.health.EventHistory;
+import io.tailrace.protocol.health.FenceReason;
 import io.tailrace.protocol.health.Problem;
+import io.tailrace.protocol.health.ProblemCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -180,7 +180,8 @@ class MetadataEventsTest {
         ProblemTracker tracker = new ProblemTracker(1, events::add);
         tracker.update(List.of(ProblemCode.NODE_UNREACHABLE.at(3, "")), 1, 5_000);
         tracker.update(List.of(ProblemCode.NODE_DOWN.at(3, "")), 2, 6_000);
-        assertThat(events.getLast().message()).isEqualTo("node-unreachable of node 3 has turned into node-down of node 3");
+        assertThat(events.getLast().message())
+                .isEqualTo("node-unreachable of node 3 has turned into node-down of node 3");
     }
 
     @Test

@@ -82,7 +82,8 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
             case "io.vertx.core.net.impl.ConnectionBase" ->
                 PEER_IS_GONE.matcher(message).find();
             // It names the silent node only by a random id.
-            case "io.vertx.core.eventbus.impl.clustered.OutboundConnection" -> message.startsWith("No pong from server");
+            case "io.vertx.core.eventbus.impl.clustered.OutboundConnection" ->
+                message.startsWith("No pong from server");
             // A request has reached a part of the node that is stopping. Its sender has a timeout.
             case "io.vertx.core.eventbus.impl.MessageConsumerImpl" ->
                 message.startsWith("Discarding message since the consumer is not registered");

@@ -82,7 +82,8 @@ final class QuietLogs {
                 .toList();
         List<Trouble> unexplained = all.stream()
                 .filter(it -> stalls.stream()
-                        .allMatch(stall -> Duration.between(stall, it.time).abs().compareTo(CONSEQUENCES) > 0))
+                        .allMatch(
+                                stall -> Duration.between(stall, it.time).abs().compareTo(CONSEQUENCES) > 0))
                 .toList();
         return unexplained.stream()
                 .filter(one -> unexplained.stream()
@@ -97,7 +98,8 @@ final class QuietLogs {
     static List<Trouble> troubleIn(int node, List<String> lines) {
         List<Trouble> found = new ArrayList<>();
         String[] parts = NEXT_LINE.split(String.join("\n", lines) + "\n", -1);
-        assertThat(parts).as("the log of node " + node).anyMatch(it -> HEAD.matcher(it).lookingAt());
+        assertThat(parts).as("the log of node " + node).anyMatch(it -> HEAD.matcher(it)
+                .lookingAt());
         for (String text : parts) {
             Matcher head = HEAD.matcher(text);
             if (!head.lookingAt()) {

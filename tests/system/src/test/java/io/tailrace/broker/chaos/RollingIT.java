@@ -88,7 +88,8 @@ class RollingIT {
                 System.out.println(
                         "rolling: " + load.acknowledgements() + " records acknowledged and read, none missed");
             }
-            cluster.stopTogether(IntStream.rangeClosed(1, NODES + 1).toArray()).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            cluster.stopTogether(IntStream.rangeClosed(1, NODES + 1).toArray())
+                    .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
             QuietLogs.assertQuiet(cluster);
         }
     }

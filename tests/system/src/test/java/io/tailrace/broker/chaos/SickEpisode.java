@@ -108,6 +108,10 @@ final class SickEpisode {
         }
     }
 
+    private List<Integer> suspects() {
+        return fault == Sickness.PARTIAL ? List.of(node, cluster.after(node, 1)) : List.of(node);
+    }
+
     private int witness() {
         return cluster.after(node, -1);
     }
@@ -185,7 +189,8 @@ final class SickEpisode {
         List<FutureTask<String>> tasks = cluster.nodes().stream()
                 .filter(it -> it != node || fault.leavesNodeRunning())
                 .map(through -> new FutureTask<>(() -> {
-                    String wrong = poll(TIMEOUT_MS, () -> new StatusCheck(cluster).namesCause(through, fault, node));
+                    String wrong = poll(TIMEOUT_MS, () -> new StatusCheck(cluster.processes)
+                            .namesCause(through, fault.problem(), suspects()));
                     diagnosedMs.accumulateAndGet(history.nowMs(), Math::max);
                     return wrong;
                 }))
@@ -202,15 +207,18 @@ final class SickEpisode {
         }
         if (!statuses.isEmpty()) {
             notes.add("status through each node after " + seconds(diagnosedMs.get() - beganMs));
-            history.note(new StatusCheck(cluster).run(witness(), "status").out());
+            history.note(
+                    new StatusCheck(cluster.processes).run(witness(), "status").out());
         }
     }
 
     private void checkRecovery(long beganTimeMs) throws InterruptedException {
         if (options.hasStatus()) {
-            StatusCheck check = new StatusCheck(cluster);
+            StatusCheck check = new StatusCheck(cluster.processes);
             await("the status is clean", check::isClean);
-            await("the events tell the incident", () -> check.tellsIncident(witness(), fault, node, beganTimeMs));
+            await(
+                    "the events tell the incident",
+                    () -> check.tellsIncident(witness(), fault.events(), suspects(), beganTimeMs));
             history.note(check.run(witness(), "events", "--since", Long.toString(beganTimeMs))
                     .out());
         }

@@ -172,7 +172,7 @@ final class SickRun {
 
     /** Pauses all nodes but one, which must then say so. */
     private void loseMajority() throws Exception {
-        StatusCheck check = new StatusCheck(cluster);
+        StatusCheck check = new StatusCheck(cluster.processes);
         List<Integer> voters = view.admin().describeMetadataQuorum().quorumInfo().get().voters().stream()
                 .map(it -> it.replicaId())
                 .filter(it -> it != 1)

@@ -63,6 +63,18 @@ enum Sickness {
         };
     }
 
+    /** Returns a pattern for the node's events: it failed, left the in-sync replicas, recovered and rejoined. */
+    String events() {
+        return switch (this) {
+            case SLOW_DISK, PARTIAL -> ".*problem-began:.*isr-left .*problem-ended:.*isr-joined .*";
+            case HUNG_DISK -> ".*problem-began:disk-hung .*node-fenced .*isr-left .*node-active .*isr-joined .*";
+            case SILENT, CUT_OFF, ONE_WAY -> ".*node-fenced .*isr-left .*node-active .*isr-joined .*";
+            case DEAD -> ".*node-fenced .*isr-left .*node-started .*node-active .*isr-joined .*";
+            // The node may be fenced before another one has started to record events.
+            case KILL_ALL, POWER_CUT_ALL -> ".*node-started .*isr-joined .*";
+        };
+    }
+
     /** Returns true if the node's process responds to clients while the fault lasts. */
     boolean leavesNodeRunning() {
         return this != SILENT && this != DEAD && !hitsAllNodes();

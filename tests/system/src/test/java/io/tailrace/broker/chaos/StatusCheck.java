@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
+import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.cli.CommandLine;
 import io.tailrace.protocol.health.ClusterHealth;
 import io.vertx.core.json.JsonArray;
@@ -14,15 +15,15 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Runs {@code tailrace status} and {@code tailrace events} against a {@link SickCluster}. Checks return what is wrong, or an empty text. */
-record StatusCheck(SickCluster cluster) {
+/** Runs {@code tailrace status} and {@code tailrace events} against a cluster. Checks return what is wrong, or an empty text. */
+record StatusCheck(ClusterProcesses cluster) {
 
     record Output(int code, String out, String err) {}
 
     Output run(int through, String... words) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
-        String[] all = Stream.concat(Stream.of(words), Stream.of("--server", cluster.processes.address(through)))
+        String[] all = Stream.concat(Stream.of(words), Stream.of("--server", cluster.address(through)))
                 .toArray(String[]::new);
         int code = new CommandLine(
                         Map.of(),
@@ -36,8 +37,7 @@ record StatusCheck(SickCluster cluster) {
         return new Output(code, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
     }
 
-    /** Returns the problems, except overload, which depends on the test's machine. */
-    private List<JsonObject> problems(int through) {
+    private List<JsonObject> allProblems(int through) {
         Output status = run(through, "status", "--json");
         if (status.out.isEmpty()) {
             throw new IllegalStateException(status.err);
@@ -46,10 +46,16 @@ record StatusCheck(SickCluster cluster) {
         if (problems.isEmpty() != (status.code == 0)) {
             throw new IllegalStateException("the exit code does not fit: " + status);
         }
-        return problems.stream()
-                .map(JsonObject.class::cast)
-                .filter(it -> !it.getString("code").equals("overloaded"))
-                .toList();
+        return problems.stream().map(JsonObject.class::cast).toList();
+    }
+
+    /** Returns the problems, except overload, which depends on the test's machine. */
+    private List<JsonObject> problems(int through) {
+        return allProblems(through).stream().filter(it -> !isOverload(it)).toList();
+    }
+
+    private static boolean isOverload(JsonObject problem) {
+        return problem.getString("code").equals("overloaded");
     }
 
     private static String describe(JsonObject problem) {
@@ -61,19 +67,18 @@ record StatusCheck(SickCluster cluster) {
                 + problems.stream().map(StatusCheck::describe).toList();
     }
 
-    /** The status must name the cause, and blame no other node. */
-    String namesCause(int through, Sickness fault, int node) {
-        List<Integer> suspects = suspects(fault, node);
-        List<JsonObject> problems = problems(through);
-        List<JsonObject> ofNodes =
-                problems.stream().filter(it -> it.getInteger("node") != null).toList();
-        boolean isRight = ofNodes.stream().allMatch(it -> suspects.contains(it.getInteger("node")))
-                && ofNodes.stream().anyMatch(it -> describe(it).matches(fault.problem()));
+    /**
+     * The status must name the cause, and blame no other node than the suspects.
+     *
+     * @param cause a pattern for the code and the message of a problem
+     */
+    String namesCause(int through, String cause, List<Integer> suspects) {
+        List<JsonObject> problems = allProblems(through);
+        boolean isRight = problems.stream()
+                        .filter(it -> it.getInteger("node") != null && !isOverload(it))
+                        .allMatch(it -> suspects.contains(it.getInteger("node")))
+                && problems.stream().anyMatch(it -> describe(it).matches(cause));
         return isRight ? "" : describe(through, problems);
-    }
-
-    private List<Integer> suspects(Sickness fault, int node) {
-        return fault == Sickness.PARTIAL ? List.of(node, cluster.after(node, 1)) : List.of(node);
     }
 
     /** The status must name the silent voters, and the lists of nodes and topics must warn and fail. */
@@ -91,8 +96,17 @@ record StatusCheck(SickCluster cluster) {
                 .orElse("");
     }
 
+    /** Each of these nodes must print a status. */
+    String respond(List<Integer> nodes) {
+        return nodes.stream()
+                .map(node -> run(node, "status"))
+                .filter(it -> it.out.isEmpty())
+                .map(Output::toString)
+                .collect(Collectors.joining());
+    }
+
     String isClean() {
-        for (int node : cluster.nodes()) {
+        for (int node = 1; node <= cluster.size(); node++) {
             List<JsonObject> problems = problems(node);
             if (!problems.isEmpty()) {
                 return describe(node, problems);
@@ -101,25 +115,17 @@ record StatusCheck(SickCluster cluster) {
         return "";
     }
 
-    /** The events must say that the node failed, left the in-sync replicas, recovered and rejoined, in this order. */
-    String tellsIncident(int through, Sickness fault, int node, long sinceMs) {
+    /** @param expected a pattern for the events of one suspect: the type of each, its code if it has one, and a space */
+    String tellsIncident(int through, String expected, List<Integer> suspects, long sinceMs) {
         List<JsonObject> events = run(through, "events", "--json", "--since", Long.toString(sinceMs))
                 .out
                 .lines()
                 .map(JsonObject::new)
                 .toList();
-        String expected =
-                switch (fault) {
-                    case SLOW_DISK, PARTIAL -> ".*problem-began .*isr-left .*problem-ended .*isr-joined .*";
-                    case HUNG_DISK -> ".*problem-began .*node-fenced .*isr-left .*node-active .*isr-joined .*";
-                    case SILENT, CUT_OFF, ONE_WAY -> ".*node-fenced .*isr-left .*node-active .*isr-joined .*";
-                    case DEAD -> ".*node-fenced .*isr-left .*node-started .*isr-joined .*";
-                    // The node may be fenced before another one has started to record events.
-                    case KILL_ALL, POWER_CUT_ALL -> ".*node-started .*isr-joined .*";
-                };
-        boolean isTold = suspects(fault, node).stream().anyMatch(suspect -> events.stream()
+        boolean isTold = suspects.stream().anyMatch(suspect -> events.stream()
                 .filter(it -> suspect.equals(it.getInteger("node")))
-                .map(it -> it.getString("type") + " ")
+                .map(it ->
+                        it.getString("type") + (it.getString("code") == null ? "" : ":" + it.getString("code")) + " ")
                 .collect(Collectors.joining())
                 .matches(expected));
         return isTold

@@ -41,9 +41,12 @@ final class HealthIT {
                 assertThat(denied.code()).isEqualTo(1);
                 assertThat(denied.lines()).isEmpty();
                 assertThat(denied.complaints()).containsIgnoringCase("authorization failed");
-                assertThat(Http.get(node.web() + "v1/admin/" + command).statusCode()).isEqualTo(403);
+                assertThat(Http.get(node.web() + "v1/admin/" + command).statusCode())
+                        .isEqualTo(403);
             }
-            assertThat(run(node, "topics").code()).as("the age of the metadata is public").isZero();
+            assertThat(run(node, "topics").code())
+                    .as("the age of the metadata is public")
+                    .isZero();
         }
     }
 
@@ -68,17 +71,20 @@ final class HealthIT {
     void aBackupFailsOnlyOnceItsFirstPointIsOverdue() throws Exception {
         Path obstacle = Files.createFile(dir.resolve("store"));
         Backups backups = new Backups(obstacle);
-        try (BrokerFixture node = BrokerFixture.start(dir.resolve("patient"), backups.settings("backup.interval.ms", "3600000"))) {
+        try (BrokerFixture node =
+                BrokerFixture.start(dir.resolve("patient"), backups.settings("backup.interval.ms", "3600000"))) {
             assertThat(text(node, "status")).doesNotContain("backup-failing").contains("Status:");
         }
         try (BrokerFixture node = BrokerFixture.start(dir.resolve("data"), backups.settings())) {
-            eventually(() -> assertThat(text(node, "status")).contains("CRITICAL backup-failing", "no complete restore point"));
+            eventually(() ->
+                    assertThat(text(node, "status")).contains("CRITICAL backup-failing", "no complete restore point"));
             assertThat(text(node, "status")).doesNotContain(obstacle.toString());
 
             Files.delete(obstacle);
 
             eventually(() -> assertThat(text(node, "status")).contains("healthy"));
-            assertThat(text(node, "events")).containsSubsequence("backup-failing has begun", "backup-failing has ended");
+            assertThat(text(node, "events"))
+                    .containsSubsequence("backup-failing has begun", "backup-failing has ended");
         }
     }
 }

@@ -158,7 +158,8 @@ final class MirrorFaultsIT {
         old = startSource(FreePorts.one());
         node.restart();
         target.awaitProblem("Cannot reach the source");
-        eventually(() -> assertThat(TypedLine.run(target.address, new byte[0], "status").lines())
+        eventually(() -> assertThat(
+                        TypedLine.run(target.address, new byte[0], "status").lines())
                 .contains("WARNING mirror-failing"));
         assertThat(target.rejected("switch", "--force")).contains("Switched 1 topic", "have no copy here: early.");
         assertThat(target.status()).containsPattern("orders +switched");

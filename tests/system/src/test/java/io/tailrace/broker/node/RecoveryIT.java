@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.node;
 
-import io.tailrace.broker.command.TypedLine;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.command.Commands;
+import io.tailrace.broker.command.TypedLine;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -62,11 +62,13 @@ final class RecoveryIT {
             awaitThreeInSync();
             ledger.write();
             ledger.assertComplete();
-            cluster.eventually(() -> assertThat(TypedLine.run(cluster.address(3), new byte[0], "events", "--since", "earliest").lines())
-                    .filteredOn(line -> line.contains("was recovered"))
-                    .satisfiesExactly(
-                            first -> assertThat(first).contains("from node 1 (recovery 1)"),
-                            second -> assertThat(second).contains("from node 2, node 1 (recovery 2)")));
+            cluster.eventually(
+                    () -> assertThat(TypedLine.run(cluster.address(3), new byte[0], "events", "--since", "earliest")
+                                    .lines())
+                            .filteredOn(line -> line.contains("was recovered"))
+                            .satisfiesExactly(
+                                    first -> assertThat(first).contains("from node 1 (recovery 1)"),
+                                    second -> assertThat(second).contains("from node 2, node 1 (recovery 2)")));
         }
     }
 

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup;
 
-import java.time.temporal.ChronoUnit;
-import java.util.Optional;
 import io.tailrace.broker.backup.format.Incident;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
@@ -10,9 +8,11 @@ import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.protocol.BackupProtocol;
 import io.tailrace.protocol.time.SteadyClock;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.controller;
 
-import io.tailrace.protocol.health.FenceReason;
 import io.tailrace.broker.nodes.NodeChannel;
 import io.tailrace.broker.time.Metronome;
 import io.tailrace.cluster.bus.Addresses;
@@ -23,6 +22,7 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.NodeHealth;
 import io.tailrace.cluster.metadata.QuorumView;
 import io.tailrace.protocol.health.ClusterHealth;
+import io.tailrace.protocol.health.FenceReason;
 import io.tailrace.protocol.health.Problem;
 import io.tailrace.protocol.health.ProblemCode;
 import io.tailrace.protocol.time.SteadyClock;

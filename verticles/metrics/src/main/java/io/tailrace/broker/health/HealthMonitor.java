@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.health;
 
-import io.tailrace.protocol.health.ClusterEvent.Origin;
-import io.tailrace.protocol.health.ClusterHealth;
-import java.io.IOException;
 import io.tailrace.broker.time.Metronome;
 import io.tailrace.cluster.health.ClusterProblems;
 import io.tailrace.cluster.health.MetadataEvents;
@@ -12,6 +9,8 @@ import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.protocol.health.ClusterEvent;
+import io.tailrace.protocol.health.ClusterEvent.Origin;
+import io.tailrace.protocol.health.ClusterHealth;
 import io.tailrace.protocol.health.EventHistory;
 import io.tailrace.protocol.health.NodeReport;
 import io.tailrace.protocol.health.Problem;
@@ -24,6 +23,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -104,10 +104,16 @@ public final class HealthMonitor {
      * @param directory where the events are stored
      */
     public static Future<HealthMonitor> start(
-            Vertx vertx, int nodeId, MetadataView metadata, HealthSources sources, Registration registration, Path directory) {
+            Vertx vertx,
+            int nodeId,
+            MetadataView metadata,
+            HealthSources sources,
+            Registration registration,
+            Path directory) {
         Context context = ((VertxInternal) vertx).createEventLoopContext();
         EventLog log = new EventLog(context, directory);
-        return log.load().map(loaded -> new HealthMonitor(vertx, context, nodeId, metadata, sources, log).begin(registration));
+        return log.load()
+                .map(loaded -> new HealthMonitor(vertx, context, nodeId, metadata, sources, log).begin(registration));
     }
 
     /**
@@ -115,7 +121,8 @@ public final class HealthMonitor {
      *
      * @param number identifies the recovery, so that the events of several survivors become one
      */
-    public static void storeRecovery(Path directory, int nodeId, int number, List<Integer> survivors) throws IOException {
+    public static void storeRecovery(Path directory, int nodeId, int number, List<Integer> survivors)
+            throws IOException {
         ClusterEvent event = new ClusterEvent(
                 System.currentTimeMillis(),
                 nodeId,
